@@ -12,13 +12,11 @@ func (r *resolver) castToReg(x *cast, e expr) expr {
 	case from != pgtype.Unknown && !isText(from):
 		return r.coerce(e, x.to, explicit)
 	case x.to.OID == pgtype.RegType:
-		if r.schema.Types != nil {
-			return r.objectNamed(x.pos, e, x.to)
+		if c, ok := e.(*constant); ok && r.schema.Types == nil {
+			if _, builtIn := pgtype.ByName(c.val.Text()); builtIn {
+				return r.convertConstant(c, x.to, explicit)
+			}
 		}
-		if c, ok := e.(*constant); ok {
-			return r.convertConstant(c, x.to, explicit)
-		}
-		return r.castCall(e, e.base().typ, x.to, explicit)
 	}
 	return r.objectNamed(x.pos, e, x.to)
 }
@@ -53,5 +51,5 @@ func (r *resolver) showObjects(q *query) *query {
 
 // isShownByName reports whether the names of a type's values are in the catalogues. Those of built-in types are in the program.
 func (r *resolver) isShownByName(oid uint32) bool {
-	return pgtype.IsReg(oid) && (oid != pgtype.RegType || r.schema.Types != nil)
+	return pgtype.IsReg(oid) && (oid != pgtype.RegType || r.schema.Types != nil || r.catalog)
 }

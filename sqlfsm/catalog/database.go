@@ -10,8 +10,6 @@ import (
 	"github.com/quorate/quorate/internal/sqlite"
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/sqlplan"
-	"github.com/quorate/quorate/sqlplan/pgcatalog"
-	"github.com/quorate/quorate/sqlplan/pgtype"
 )
 
 // Object is a row of sqlite_schema.
@@ -107,22 +105,14 @@ func ahead(work func()) {
 
 // fillTables fills all tables but those of comments.
 func (f *filler) fillTables(objects []Object) error {
-	var script strings.Builder
-	script.WriteString("PRAGMA journal_mode=OFF; PRAGMA synchronous=OFF; PRAGMA temp_store=MEMORY; PRAGMA cache_spill=OFF; BEGIN;\n")
-	for _, r := range pgcatalog.Relations() {
-		if r.Stored {
-			script.WriteString(r.SQL())
-		}
-	}
-	if err := f.db.Exec(script.String()); err != nil {
+	if err := f.copyTemplate(); err != nil {
 		return err
 	}
-	f.constantRows()
 	f.userTypes()
 	f.readTypes()
-	f.systemRelations()
 	f.readOperators()
 	f.userRelations(objects)
+	f.derive()
 	return f.err
 }
 
@@ -163,6 +153,13 @@ func (f *filler) insert(table, columns string, values ...value.Value) {
 	f.err = s.Run(values...)
 }
 
+// exec executes statements.
+func (f *filler) exec(script string) {
+	if f.err == nil {
+		f.err = f.db.Exec(script)
+	}
+}
+
 // query reads rows, whose values are valid during the call.
 func (f *filler) query(sql string, each func(row []value.Value)) {
 	if f.err != nil {
@@ -181,34 +178,5 @@ func (f *filler) query(sql string, each func(row []value.Value)) {
 			return
 		}
 		each(s.Row())
-	}
-}
-
-// constantRows inserts the rows that do not depend on the schema.
-func (f *filler) constantRows() {
-	for table, rows := range pgcatalog.Rows() {
-		relation := pgcatalog.Find("pg_catalog", table)
-		var columns []string
-		var types []pgtype.Type
-		for _, c := range relation.Columns {
-			if !c.Own {
-				columns, types = append(columns, c.Name), append(types, pgtype.Of(c.Type))
-			}
-		}
-		list := strings.Join(columns, ", ")
-		for _, row := range rows {
-			values := make([]value.Value, len(row))
-			for i, text := range row {
-				if text == nil {
-					continue
-				}
-				v, err := pgtype.ParseText(types[i], text, nil)
-				if err != nil && f.err == nil {
-					f.err = fmt.Errorf("%s.%s: %w", table, columns[i], err)
-				}
-				values[i] = v
-			}
-			f.insert(table, list, values...)
-		}
 	}
 }

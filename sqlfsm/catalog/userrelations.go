@@ -36,12 +36,6 @@ func (f *filler) userRelations(objects []Object) {
 		f.relation(f.schema.Relations[key], o, definitions[i](), indexes[key], triggers[key])
 	}
 	f.sequences()
-	if f.err == nil { // PostgreSQL has triggers for foreign keys on both sides
-		f.err = f.db.Exec("UPDATE pg_class SET relhastriggers = 1 WHERE oid IN (SELECT confrelid FROM pg_constraint WHERE contype = 'f')")
-	}
-	if f.err == nil {
-		f.err = f.db.Exec(referencedIndexes)
-	}
 }
 
 // define returns the definitions of relations. They are read ahead on another goroutine, because they are a third of the
@@ -65,12 +59,6 @@ func (f *filler) define(relations []Object) []func() sqlplan.Definition {
 	})
 	return definitions
 }
-
-// referencedIndexes sets the unique index that each foreign key refers to.
-const referencedIndexes = `UPDATE pg_constraint SET conindid = coalesce((SELECT indexrelid FROM pg_index
-  WHERE indrelid = confrelid AND indisunique AND indpred IS NULL AND json_array_length(indkey) = json_array_length(confkey)
-    AND NOT EXISTS (SELECT value FROM json_each(confkey) EXCEPT SELECT value FROM json_each(indkey))
-  ORDER BY indisprimary DESC, indexrelid LIMIT 1), 0) WHERE contype = 'f'`
 
 // table is a relation whose rows are being inserted.
 type table struct {
@@ -98,28 +86,6 @@ func (t *table) numbers(columns []string) []value.Value {
 	return list
 }
 
-// sequencePlace is the place of an identity column's sequence among the constraints.
-const sequencePlace = -1
-
-// ownOID returns the object id of a constraint, of its index, or of an identity column's sequence. It is made of that of
-// the relation, and of the constraint's place in the declaration. So it changes when a column with a constraint is added
-// or dropped before it.
-//
-// The numbers are enough for the first 6 million objects of a database, and for 255 constraints of a table. Others get ids
-// that are only valid for this version of the schema.
-func (f *filler) ownOID(t *table, i int, index bool) int64 {
-	const base, places, last = 1 << 30, 256, 6_000_000
-	if i >= places-1 || t.OID > last {
-		f.others++
-		return 1<<32 - f.others
-	}
-	oid := base + int64(t.OID)*2*places + int64((i+places)%places)
-	if index {
-		oid += places
-	}
-	return oid
-}
-
 func (f *filler) relation(r *sqlplan.Relation, o *Object, def sqlplan.Definition, indexes, triggers []*Object) {
 	t := &table{Relation: r, def: def}
 	kind, am := "r", int64(heapOID)
@@ -139,7 +105,7 @@ func (f *filler) relation(r *sqlplan.Relation, o *Object, def sqlplan.Definition
 	names := sqlplan.ConstraintNames(t.Name, t.def.Constraints)
 	for i := range t.def.Constraints {
 		c := &t.def.Constraints[i]
-		f.constraint(t, c, i, names[i])
+		f.constraint(t, c, t.constraintPlace(i), names[i])
 		checks += count(c.Kind == 'c')
 		indexed = indexed || c.Kind == 'p' || c.Kind == 'u'
 		references = references || c.Kind == 'f'
@@ -150,7 +116,8 @@ func (f *filler) relation(r *sqlplan.Relation, o *Object, def sqlplan.Definition
 	for _, trigger := range triggers {
 		f.trigger(t, trigger)
 	}
-	f.insert("pg_class", classColumns, value.Int(int64(r.OID)), value.String(r.Name), value.Int(publicOID), value.Int(ownerOID), value.Int(am),
+	f.insert("pg_class", "reltype, "+classColumns, value.Int(f.ownOID(t, rowTypePlace, false)),
+		value.Int(int64(r.OID)), value.String(r.Name), value.Int(publicOID), value.Int(ownerOID), value.Int(am),
 		value.Int(fileNode(r)), value.Float(-1), value.Bool(indexed), value.String("p"), value.String(kind), value.Int(int64(columns)), value.Int(int64(checks)),
 		value.Bool(r.Kind == sqlplan.View), value.Bool(references || len(triggers) > 0), value.Bool(true), value.String(replicaIdentity(r)), value.String(r.Name))
 }
@@ -276,8 +243,8 @@ func (f *filler) describe(class, oid int64, sub int, relation, typ, name string)
 const constraintColumns = "oid, conname, connamespace, contype, condeferrable, condeferred, convalidated, conrelid, conindid, confrelid, " +
 	"confupdtype, confdeltype, confmatchtype, conislocal, connoinherit, conkey, confkey, conpfeqop, conppeqop, conffeqop, conbin, quorate_definition"
 
-func (f *filler) constraint(t *table, c *sqlplan.Constraint, i int, name string) {
-	oid := f.ownOID(t, i, false)
+func (f *filler) constraint(t *table, c *sqlplan.Constraint, place int, name string) {
+	oid := f.ownOID(t, place, false)
 	f.describe(pgConstraintOID, oid, 0, t.Name, "constraint", name)
 	var index, referenced int64
 	var conbin, confkey, operators value.Value
@@ -294,7 +261,7 @@ func (f *filler) constraint(t *table, c *sqlplan.Constraint, i int, name string)
 		}
 		text := word + " (" + names(c.Columns) + ")"
 		def = sqlplan.Text{Plain: text, Pretty: text}
-		index = f.ownOID(t, i, true)
+		index = f.ownOID(t, place, true)
 		f.describe(pgClassOID, index, 0, t.Name, "index", name)
 		keys := make([]sqlplan.IndexKey, len(c.Columns))
 		for k, column := range c.Columns {
@@ -493,7 +460,7 @@ func (f *filler) trigger(t *table, o *Object) {
 // readOperators reads which operators indexes and foreign keys use.
 func (f *filler) readOperators() {
 	f.classes, f.equals = make(map[uint32]int64), make(map[uint32]int64)
-	f.query("SELECT opcintype, oid FROM pg_opclass WHERE opcdefault", func(row []value.Value) { f.classes[uint32(row[0].Int())] = row[1].Int() })
+	f.query("SELECT opcintype, oid FROM pg_opclass WHERE opcdefault AND opcmethod = 403", func(row []value.Value) { f.classes[uint32(row[0].Int())] = row[1].Int() })
 	f.query("SELECT oprleft, oid FROM pg_operator WHERE oprname = '=' AND oprleft = oprright", func(row []value.Value) { f.equals[uint32(row[0].Int())] = row[1].Int() })
 	f.classes[pgtype.Varchar], f.equals[pgtype.Varchar] = f.classes[pgtype.Text], f.equals[pgtype.Text]
 }

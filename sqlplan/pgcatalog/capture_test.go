@@ -65,20 +65,24 @@ func TestCapture(t *testing.T) {
 		{"pg_am", "true"},
 		{"pg_cast", "castsource IN " + known + " AND casttarget IN " + known},
 		{"pg_collation", "collname IN ('default', 'C', 'POSIX')"},
-		{"pg_language", "lanname <> 'plpgsql'"},
+		{"pg_depend", "deptype = 'e'"},
+		{"pg_extension", "true"},
+		{"pg_language", "true"},
 		{"pg_namespace", "true"},
-		{"pg_opclass", "opcmethod = 403 AND opcintype IN " + known},
+		{"pg_opclass", "true"},
 		{"pg_operator", operators},
-		{"pg_opfamily", "opfmethod = 403 AND EXISTS (SELECT FROM pg_opclass WHERE opcfamily = p.oid AND opcintype IN " + known + ")"},
+		{"pg_opfamily", "true"},
 		{"pg_proc", "proname IN (" + strings.Join(functions, ", ") + ") AND prorettype IN " + known +
 			" AND NOT EXISTS (SELECT FROM unnest(proargtypes) a WHERE a NOT IN " + known + ")" +
 			" OR EXISTS (SELECT FROM pg_cast WHERE p.oid = castfunc AND castsource IN " + known + " AND casttarget IN " + known + ")" +
 			" OR EXISTS (SELECT FROM pg_operator WHERE p.oid = oprcode AND " + operators + ")" +
-			" OR EXISTS (SELECT FROM pg_language WHERE p.oid = lanvalidator AND lanname <> 'plpgsql')" +
+			" OR EXISTS (SELECT FROM pg_language WHERE p.oid IN (lanvalidator, lanplcallfoid, laninline)) OR pronamespace <> 11" +
 			" OR EXISTS (SELECT FROM pg_am WHERE p.oid = amhandler)" +
-			" OR EXISTS (SELECT FROM pg_type WHERE oid IN " + known + " AND p.oid IN (typinput, typoutput, typreceive, typsend, typmodin, typmodout))"},
+			" OR EXISTS (SELECT FROM pg_type WHERE p.oid IN (typinput, typoutput, typreceive, typsend, typmodin, typmodout, typanalyze, typsubscript))" +
+			" OR EXISTS (SELECT FROM pg_range WHERE p.oid IN (rngcanonical, rngsubdiff))"},
+		{"pg_range", "true"},
 		{"pg_tablespace", "true"},
-		{"pg_type", "oid IN " + known},
+		{"pg_type", "true"}, // drivers look for types by name when they connect, also for those that they never use
 	}
 	var rows strings.Builder
 	for _, f := range filters {
@@ -88,6 +92,8 @@ func TestCapture(t *testing.T) {
 			case strings.HasPrefix(c.Name, "quorate_"):
 			case c.Name == "nspacl":
 				columns = append(columns, "CASE WHEN nspname = 'public' THEN nspacl END") // pg_dump compares it
+			case c.Name == "prosrc":
+				columns = append(columns, "CASE WHEN prolang = 14 THEN '' ELSE prosrc END") // Quorate does not execute that SQL
 			case pgtype.IsReg(c.Type):
 				columns = append(columns, c.Name+"::oid")
 			case pgtype.InternalName(c.Type) == "pg_node_tree", pgtype.InternalName(pgtype.ElementOf(c.Type)) == "aclitem":
@@ -96,7 +102,7 @@ func TestCapture(t *testing.T) {
 				columns = append(columns, c.Name)
 			}
 		}
-		fmt.Fprintf(&rows, "= %s\n%s", f.relation, copyOut(fmt.Sprintf("SELECT %s FROM pg_catalog.%s p WHERE %s ORDER BY oid", strings.Join(columns, ", "), f.relation, f.where)))
+		fmt.Fprintf(&rows, "= %s\n%s", f.relation, copyOut(fmt.Sprintf("SELECT %s FROM pg_catalog.%s p WHERE %s ORDER BY ctid", strings.Join(columns, ", "), f.relation, f.where)))
 	}
 	if err := os.WriteFile("rows.txt", []byte(rows.String()), 0o644); err != nil {
 		t.Fatal(err)

@@ -103,12 +103,16 @@ CREATE FUNCTION regdictionaryin(text) RETURNS regdictionary
 RETURN coalesce(quorate_oid($1), quorate_missing('text search dictionary', $1));
 
 CREATE FUNCTION to_regtype(text) RETURNS regtype
-RETURN coalesce(quorate_type_oid($1), quorate_user_type($1))::regtype;
+RETURN coalesce(quorate_type_oid($1), quorate_user_type($1), (
+  SELECT CASE WHEN $1 LIKE '%[]' THEN t.typarray ELSE t.oid END FROM pg_catalog.pg_type t
+  WHERE t.oid < 16384 AND t.typname = quorate_name_part(rtrim($1, '[]'), 1)
+    AND coalesce(quorate_name_part($1, 2), 'pg_catalog') = CASE t.typnamespace WHEN 11 THEN 'pg_catalog' ELSE 'information_schema' END LIMIT 1))::regtype;
 
--- The user-defined type with a name, which may be that of an array.
+-- The user-defined type with a name, which may be that of an array. The index has the rows with typnamespace <> 11.
 CREATE FUNCTION quorate_user_type(text) RETURNS oid
 RETURN (SELECT CASE WHEN $1 LIKE '%[]' THEN t.typarray ELSE t.oid END FROM pg_catalog.pg_type t
-  WHERE t.typname = quorate_name_part(rtrim($1, '[]'), 1) AND t.typnamespace = 2200 AND coalesce(quorate_name_part(rtrim($1, '[]'), 2) = 'public', true));
+  WHERE t.typname = quorate_name_part(rtrim($1, '[]'), 1) AND t.typnamespace <> 11
+    AND t.typnamespace = 2200 AND coalesce(quorate_name_part(rtrim($1, '[]'), 2) = 'public', true) LIMIT 1);
 
 CREATE FUNCTION regtypein(text) RETURNS regtype
 RETURN coalesce(to_regtype($1)::oid, quorate_missing('type', $1))::regtype;
@@ -117,13 +121,15 @@ CREATE FUNCTION regtypeout(regtype) RETURNS text
 RETURN CASE WHEN $1::oid = 0 THEN '-' ELSE format_type($1::oid, NULL) END;
 
 CREATE FUNCTION format_type(oid, int4) RETURNS text
-RETURN CASE WHEN $1 >= 536870912 AND $1 < 1073741824 THEN coalesce((
-    SELECT CASE WHEN quorate_public_visible() THEN '' ELSE 'public.' END || quote_ident(coalesce(e.typname, t.typname)) || CASE WHEN t.typelem <> 0 THEN '[]' ELSE '' END
-    FROM pg_catalog.pg_type t LEFT JOIN pg_catalog.pg_type e ON e.oid = t.typelem AND t.typelem <> 0 WHERE t.oid = $1), '???')
+RETURN CASE WHEN $1 >= 16384 OR quorate_format_type($1, NULL) = '???' THEN coalesce((
+    SELECT CASE WHEN pg_type_is_visible(t.oid) THEN '' ELSE regnamespaceout(t.typnamespace::regnamespace) || '.' END
+      || quote_ident(coalesce(e.typname, t.typname)) || CASE WHEN e.oid IS NOT NULL THEN '[]' ELSE '' END
+    FROM pg_catalog.pg_type t LEFT JOIN pg_catalog.pg_type e ON e.oid = t.typelem AND t.typlen = -1 WHERE t.oid = $1), '???')
   ELSE quorate_format_type($1, $2) END;
 
 CREATE FUNCTION pg_get_userbyid(oid) RETURNS name
-RETURN CASE $1 WHEN 10 THEN current_user WHEN 6171 THEN 'pg_database_owner' ELSE 'unknown (OID=' || $1::text || ')' END;
+RETURN CASE $1 WHEN 10 THEN current_user
+  ELSE coalesce((SELECT a.rolname::text FROM pg_catalog.pg_authid a WHERE a.oid = $1 LIMIT 1), 'unknown (OID=' || $1::text || ')') END;
 
 -- Visibility: public is the only schema that the search path may lack.
 
@@ -131,10 +137,10 @@ CREATE FUNCTION pg_table_is_visible(oid) RETURNS boolean
 RETURN (SELECT c.relnamespace = 11 OR c.relnamespace = 2200 AND quorate_public_visible() FROM pg_catalog.pg_class c WHERE c.oid = $1);
 
 CREATE FUNCTION pg_type_is_visible(oid) RETURNS boolean
-RETURN (SELECT true FROM pg_catalog.pg_type t WHERE t.oid = $1);
+RETURN (SELECT t.typnamespace = 11 OR t.typnamespace = 2200 AND quorate_public_visible() FROM pg_catalog.pg_type t WHERE t.oid = $1);
 
 CREATE FUNCTION pg_function_is_visible(oid) RETURNS boolean
-RETURN (SELECT true FROM pg_catalog.pg_proc p WHERE p.oid = $1);
+RETURN (SELECT p.pronamespace = 11 OR p.pronamespace = 2200 AND quorate_public_visible() FROM pg_catalog.pg_proc p WHERE p.oid = $1);
 
 CREATE FUNCTION pg_operator_is_visible(oid) RETURNS boolean
 RETURN (SELECT true FROM pg_catalog.pg_operator o WHERE o.oid = $1);
@@ -197,11 +203,11 @@ RETURN (SELECT CASE WHEN $2 = 0 THEN i.quorate_definition[CASE WHEN $3 THEN 2 EL
 
 CREATE FUNCTION pg_get_viewdef(oid) RETURNS text
 RETURN coalesce((SELECT quorate_qualify(r.quorate_definition[1]) FROM pg_catalog.pg_rewrite r WHERE r.ev_class = $1 LIMIT 1),
-  (SELECT '' FROM pg_catalog.pg_class c WHERE c.oid = $1 AND c.relkind = 'v'), 'Not a view');
+  (SELECT '' FROM pg_catalog.pg_class c WHERE c.oid = $1 AND c.relkind = 'v'));
 
 CREATE FUNCTION pg_get_viewdef(oid, boolean) RETURNS text
 RETURN coalesce((SELECT quorate_qualify(r.quorate_definition[CASE WHEN $2 THEN 2 ELSE 1 END]) FROM pg_catalog.pg_rewrite r WHERE r.ev_class = $1 LIMIT 1),
-  (SELECT '' FROM pg_catalog.pg_class c WHERE c.oid = $1 AND c.relkind = 'v'), 'Not a view');
+  (SELECT '' FROM pg_catalog.pg_class c WHERE c.oid = $1 AND c.relkind = 'v'));
 
 CREATE FUNCTION pg_get_viewdef(oid, int4) RETURNS text
 RETURN pg_get_viewdef($1, true);
@@ -292,71 +298,6 @@ CREATE FUNCTION shobj_description(oid, name) RETURNS text
 RETURN (SELECT d.description FROM pg_catalog.pg_shdescription d
   WHERE d.objoid = $1 AND d.classoid = (SELECT c.oid FROM pg_catalog.pg_class c WHERE c.relname = $2 AND c.relnamespace = 11 LIMIT 1));
 
--- Privileges: everybody has all.
-
-CREATE FUNCTION has_any_column_privilege(any, text) RETURNS boolean
-RETURN true;
-
-CREATE FUNCTION has_any_column_privilege(any, any, text) RETURNS boolean
-RETURN true;
-
-CREATE FUNCTION has_column_privilege(any, any, text) RETURNS boolean
-RETURN true;
-
-CREATE FUNCTION has_column_privilege(any, any, any, text) RETURNS boolean
-RETURN true;
-
-CREATE FUNCTION has_database_privilege(any, text) RETURNS boolean
-RETURN true;
-
-CREATE FUNCTION has_database_privilege(any, any, text) RETURNS boolean
-RETURN true;
-
-CREATE FUNCTION has_function_privilege(any, text) RETURNS boolean
-RETURN true;
-
-CREATE FUNCTION has_function_privilege(any, any, text) RETURNS boolean
-RETURN true;
-
-CREATE FUNCTION has_schema_privilege(any, text) RETURNS boolean
-RETURN true;
-
-CREATE FUNCTION has_schema_privilege(any, any, text) RETURNS boolean
-RETURN true;
-
-CREATE FUNCTION has_sequence_privilege(any, text) RETURNS boolean
-RETURN true;
-
-CREATE FUNCTION has_sequence_privilege(any, any, text) RETURNS boolean
-RETURN true;
-
-CREATE FUNCTION has_table_privilege(any, text) RETURNS boolean
-RETURN true;
-
-CREATE FUNCTION has_table_privilege(any, any, text) RETURNS boolean
-RETURN true;
-
-CREATE FUNCTION has_type_privilege(any, text) RETURNS boolean
-RETURN true;
-
-CREATE FUNCTION has_type_privilege(any, any, text) RETURNS boolean
-RETURN true;
-
-CREATE FUNCTION pg_has_role(any, text) RETURNS boolean
-RETURN true;
-
-CREATE FUNCTION pg_has_role(any, any, text) RETURNS boolean
-RETURN true;
-
-CREATE FUNCTION acldefault("char", oid) RETURNS aclitem[]
-RETURN (SELECT CASE $1::text
-    WHEN 'r' THEN ARRAY[o.n || '=arwdDxt/' || o.n] WHEN 's' THEN ARRAY[o.n || '=rwU/' || o.n] WHEN 'n' THEN ARRAY[o.n || '=UC/' || o.n]
-    WHEN 'f' THEN ARRAY['=X/' || o.n, o.n || '=X/' || o.n] WHEN 'T' THEN ARRAY['=U/' || o.n, o.n || '=U/' || o.n]
-    WHEN 'l' THEN ARRAY['=U/' || o.n, o.n || '=U/' || o.n] WHEN 'd' THEN ARRAY['=Tc/' || o.n, o.n || '=CTc/' || o.n]
-    WHEN 't' THEN ARRAY[o.n || '=C/' || o.n] WHEN 'F' THEN ARRAY[o.n || '=U/' || o.n] WHEN 'S' THEN ARRAY[o.n || '=U/' || o.n]
-    WHEN 'L' THEN ARRAY[o.n || '=rw/' || o.n] WHEN 'p' THEN ARRAY[o.n || '=sA/' || o.n] ELSE ARRAY[]::text[] END
-  FROM (SELECT quote_ident(pg_get_userbyid($2)::text) AS n) o);
-
 -- Encodings.
 
 CREATE FUNCTION pg_encoding_to_char(int4) RETURNS name
@@ -383,7 +324,7 @@ CREATE FUNCTION pg_partition_ancestors(regclass) RETURNS SETOF regclass
 RETURN ARRAY[]::regclass[];
 
 CREATE FUNCTION pg_tablespace_location(oid) RETURNS text
-RETURN '';
+RETURN CASE WHEN $1 IS NOT NULL THEN '' END;
 
 CREATE FUNCTION pg_options_to_table(text[]) RETURNS TABLE (option_name text, option_value text)
 RETURN SELECT split_part(o, '=', 1), substr(o, strpos(o, '=') + 1) FROM unnest($1) o;
@@ -435,88 +376,3 @@ RETURN quorate_database_bytes();
 
 CREATE FUNCTION pg_tablespace_size(any) RETURNS int8
 RETURN quorate_database_bytes();
-
--- The sessions of this node.
-
-CREATE FUNCTION pg_blocking_pids(int4) RETURNS int4[]
-RETURN coalesce((SELECT l.blockers::int4[] FROM quorate_locks() l WHERE l.pid = $1::text AND l.granted = 'f' LIMIT 1), ARRAY[]::int4[]);
-
-CREATE FUNCTION pg_safe_snapshot_blocking_pids(int4) RETURNS int4[]
-RETURN ARRAY[]::int4[];
-
-CREATE FUNCTION pg_postmaster_start_time() RETURNS timestamptz
-RETURN quorate_start_time();
-
-CREATE FUNCTION pg_conf_load_time() RETURNS timestamptz
-RETURN quorate_start_time();
-
--- The session.
-
-CREATE FUNCTION inet_client_addr() RETURNS inet
-RETURN (SELECT a.client_addr::inet FROM quorate_activity() a WHERE a.pid = pg_backend_pid()::text);
-
-CREATE FUNCTION inet_client_port() RETURNS int4
-RETURN (SELECT a.client_port::int4 FROM quorate_activity() a WHERE a.pid = pg_backend_pid()::text);
-
-CREATE FUNCTION pg_listening_channels() RETURNS SETOF text
-RETURN quorate_channels();
-
-CREATE FUNCTION pg_notification_queue_usage() RETURNS float8
-RETURN 0;
-
-CREATE FUNCTION current_setting(text) RETURNS text
-RETURN coalesce((SELECT s.setting FROM quorate_settings() s WHERE lower(s.name) = lower($1) LIMIT 1), quorate_missing('setting', $1)::text);
-
-CREATE FUNCTION current_setting(text, boolean) RETURNS text
-RETURN coalesce((SELECT s.setting FROM quorate_settings() s WHERE lower(s.name) = lower($1) LIMIT 1),
-  CASE WHEN NOT $2 THEN quorate_missing('setting', $1)::text END);
-
-CREATE FUNCTION set_config(text, text, boolean) RETURNS text
-RETURN quorate_refuse('set_config() with an argument that is not a constant is not supported, except a parameter as the value');
-
--- Key words, each with its category, and - if it cannot name a result column without AS.
-
-CREATE FUNCTION pg_get_keywords() RETURNS TABLE (word text, catcode "char", barelabel boolean, catdesc text, baredesc text)
-RETURN SELECT split_part(k.w, ':', 1), substr(split_part(k.w, ':', 2), 1, 1), k.w NOT LIKE '%-',
-  CASE substr(split_part(k.w, ':', 2), 1, 1) WHEN 'U' THEN 'unreserved' WHEN 'R' THEN 'reserved'
-    WHEN 'C' THEN 'unreserved (cannot be function or type name)' ELSE 'reserved (can be function or type name)' END,
-  CASE WHEN k.w LIKE '%-' THEN 'requires AS' ELSE 'can be bare label' END
-FROM unnest(string_to_array(replace('abort:U absolute:U access:U action:U add:U admin:U after:U aggregate:U all:R also:U alter:U always:U analyse:R 
-analyze:R and:R any:R array:R- as:R- asc:R asensitive:U assertion:U assignment:U asymmetric:R at:U atomic:U attach:U 
-attribute:U authorization:T backward:U before:U begin:U between:C bigint:C binary:T bit:C boolean:C both:R breadth:U 
-by:U cache:U call:U called:U cascade:U cascaded:U case:R cast:R catalog:U chain:U char:C- character:C- 
-characteristics:U check:R checkpoint:U class:U close:U cluster:U coalesce:C collate:R collation:T column:R columns:U 
-comment:U comments:U commit:U committed:U compression:U concurrently:T configuration:U conflict:U connection:U 
-constraint:R constraints:U content:U continue:U conversion:U copy:U cost:U create:R- cross:T csv:U cube:U current:U 
-current_catalog:R current_date:R current_role:R current_schema:T current_time:R current_timestamp:R current_user:R 
-cursor:U cycle:U data:U database:U day:U- deallocate:U dec:C decimal:C declare:U default:R defaults:U deferrable:R 
-deferred:U definer:U delete:U delimiter:U delimiters:U depends:U depth:U desc:R detach:U dictionary:U disable:U 
-discard:U distinct:R do:R document:U domain:U double:U drop:U each:U else:R enable:U encoding:U encrypted:U end:R 
-enum:U escape:U event:U except:R- exclude:U excluding:U exclusive:U execute:U exists:C explain:U expression:U 
-extension:U external:U extract:C false:R family:U fetch:R- filter:U- finalize:U first:U float:C following:U for:R- 
-force:U foreign:R forward:U freeze:T from:R- full:T function:U functions:U generated:U global:U grant:R- granted:U 
-greatest:C group:R- grouping:C groups:U handler:U having:R- header:U hold:U hour:U- identity:U if:U ilike:T immediate:U 
-immutable:U implicit:U import:U in:R include:U including:U increment:U index:U indexes:U inherit:U inherits:U 
-initially:R inline:U inner:T inout:C input:U insensitive:U insert:U instead:U int:C integer:C intersect:R- interval:C 
-into:R- invoker:U is:T isnull:T- isolation:U join:T key:U label:U language:U large:U last:U lateral:R leading:R 
-leakproof:U least:C left:T level:U like:T limit:R- listen:U load:U local:U localtime:R localtimestamp:R location:U 
-lock:U locked:U logged:U mapping:U match:U matched:U materialized:U maxvalue:U merge:U method:U minute:U- minvalue:U 
-mode:U month:U- move:U name:U names:U national:C natural:T nchar:C new:U next:U nfc:U nfd:U nfkc:U nfkd:U no:U none:C 
-normalize:C normalized:U not:R nothing:U notify:U notnull:T- nowait:U null:R nullif:C nulls:U numeric:C object:U of:U 
-off:U offset:R- oids:U old:U on:R- only:R operator:U option:U options:U or:R order:R- ordinality:U others:U out:C 
-outer:T over:U- overlaps:T- overlay:C overriding:U owned:U owner:U parallel:U parameter:U parser:U partial:U 
-partition:U passing:U password:U placing:R plans:U policy:U position:C preceding:U precision:C- prepare:U prepared:U 
-preserve:U primary:R prior:U privileges:U procedural:U procedure:U procedures:U program:U publication:U quote:U range:U 
-read:U real:C reassign:U recheck:U recursive:U ref:U references:R referencing:U refresh:U reindex:U relative:U 
-release:U rename:U repeatable:U replace:U replica:U reset:U restart:U restrict:U return:U returning:R- returns:U 
-revoke:U right:T role:U rollback:U rollup:U routine:U routines:U row:C rows:U rule:U savepoint:U schema:U schemas:U 
-scroll:U search:U second:U- security:U select:R sequence:U sequences:U serializable:U server:U session:U session_user:R 
-set:U setof:C sets:U share:U show:U similar:T simple:U skip:U smallint:C snapshot:U some:R sql:U stable:U standalone:U 
-start:U statement:U statistics:U stdin:U stdout:U storage:U stored:U strict:U strip:U subscription:U substring:C 
-support:U symmetric:R sysid:U system:U table:R tables:U tablesample:T tablespace:U temp:U template:U temporary:U text:U 
-then:R ties:U time:C timestamp:C to:R- trailing:R transaction:U transform:U treat:C trigger:U trim:C true:R truncate:U 
-trusted:U type:U types:U uescape:U unbounded:U uncommitted:U unencrypted:U union:R- unique:R unknown:U unlisten:U 
-unlogged:U until:U update:U user:R using:R vacuum:U valid:U validate:U validator:U value:U values:C varchar:C 
-variadic:R varying:U- verbose:T version:U view:U views:U volatile:U when:R where:R- whitespace:U window:R- with:R- 
-within:U- without:U- work:U wrapper:U write:U xml:U xmlattributes:C xmlconcat:C xmlelement:C xmlexists:C xmlforest:C 
-xmlnamespaces:C xmlparse:C xmlpi:C xmlroot:C xmlserialize:C xmltable:C year:U- yes:U zone:U', E'\n', ''), ' ')) k(w);

@@ -10,9 +10,11 @@ import (
 
 // storedTable says how a table is stored.
 type storedTable struct {
-	key     string   // the primary key: one column of integers, or several
-	indexes []string // the columns of further indexes
-	own     []Column // columns that PostgreSQL does not have, which only functions.sql reads
+	key string // the primary key: one column of integers, or several
+	// inserted: rows are read in the order of their insertion, which is PostgreSQL's, and not in that of the key.
+	inserted bool
+	indexes  []string // the columns of further indexes, and perhaps WHERE with a condition
+	own      []Column // columns that PostgreSQL does not have, which only functions.sql reads
 }
 
 // definition is the column with an object's definition as SQL, for the pg_get_…def functions: in the plain and in the pretty
@@ -20,7 +22,7 @@ type storedTable struct {
 var definition = []Column{{Name: "quorate_definition", Type: pgtype.ArrayOf(pgtype.Text), Own: true}}
 
 var stored = map[string]storedTable{
-	"pg_am":            {key: "oid"},
+	"pg_am":            {key: "oid", inserted: true},
 	"pg_attrdef":       {key: "adrelid, adnum", indexes: []string{"oid"}},
 	"pg_attribute":     {key: "attrelid, attnum"},
 	"pg_cast":          {key: "oid"},
@@ -30,19 +32,21 @@ var stored = map[string]storedTable{
 	"pg_depend":        {key: "classid, objid, objsubid, refclassid, refobjid, refobjsubid", indexes: []string{"refobjid"}},
 	"pg_description":   {key: "objoid, classoid, objsubid"},
 	"pg_enum":          {key: "oid", indexes: []string{"enumtypid"}},
+	"pg_extension":     {key: "oid"},
 	"pg_index":         {key: "indexrelid", indexes: []string{"indrelid"}, own: append([]Column{{Name: "quorate_columns", Type: pgtype.ArrayOf(pgtype.Text), Own: true}}, definition...)},
 	"pg_language":      {key: "oid"},
 	"pg_namespace":     {key: "oid"},
-	"pg_opclass":       {key: "oid"},
+	"pg_opclass":       {key: "oid", inserted: true},
 	"pg_operator":      {key: "oid"},
-	"pg_opfamily":      {key: "oid"},
+	"pg_opfamily":      {key: "oid", inserted: true},
 	"pg_proc":          {key: "oid", indexes: []string{"proname"}},
+	"pg_range":         {key: "rngtypid"},
 	"pg_rewrite":       {key: "oid", indexes: []string{"ev_class"}, own: definition},
 	"pg_sequence":      {key: "seqrelid"},
 	"pg_shdescription": {key: "objoid, classoid"},
 	"pg_tablespace":    {key: "oid"},
 	"pg_trigger":       {key: "oid", indexes: []string{"tgrelid"}, own: definition},
-	"pg_type":          {key: "oid", indexes: []string{"typname"}},
+	"pg_type":          {key: "oid", inserted: true, indexes: []string{"typname WHERE typnamespace <> 11"}},
 }
 
 // SQL returns the statements that create a stored table in SQLite.
@@ -55,6 +59,8 @@ func (r *Relation) SQL() string {
 		class, zero := storage(c.Type)
 		fmt.Fprintf(&b, "%s %s", c.Name, class)
 		switch {
+		case def.inserted && c.Name == def.key:
+			b.WriteString(" NOT NULL UNIQUE")
 		case alone && c.Name == def.key:
 			b.WriteString(" PRIMARY KEY")
 		case c.NotNull:
@@ -70,7 +76,8 @@ func (r *Relation) SQL() string {
 		fmt.Fprintf(&b, "PRIMARY KEY (%s)) WITHOUT ROWID;\n", def.key)
 	}
 	for i, columns := range def.indexes {
-		fmt.Fprintf(&b, "CREATE INDEX %s_%d ON %s (%s);\n", r.Name, i, r.Name, columns)
+		list, _, _ := strings.Cut(columns, " WHERE ")
+		fmt.Fprintf(&b, "CREATE INDEX %s_%d ON %s (%s)%s;\n", r.Name, i, r.Name, list, columns[len(list):])
 	}
 	return b.String()
 }

@@ -1,6 +1,7 @@
 package pgfunc
 
 import (
+	"regexp"
 	"strconv"
 
 	"github.com/quorate/quorate/internal/errcode"
@@ -37,9 +38,11 @@ func formatType(_ Context, args []value.Value) (value.Value, error) {
 	return value.String(pgtype.Format(pgtype.Type{OID: oid, Mod: int32(args[1].Int())})), nil
 }
 
+var typeModifiers = regexp.MustCompile(`\s*\(\s*\d+\s*(,\s*-?\d+\s*)?\)`)
+
 // typeOID returns the type with the name, NULL if there is none.
 func typeOID(_ Context, args []value.Value) (value.Value, error) {
-	v, err := pgtype.ParseText(pgtype.Of(pgtype.RegType), args[0].Bytes(), nil)
+	v, err := pgtype.ParseText(pgtype.Of(pgtype.RegType), typeModifiers.ReplaceAll(args[0].Bytes(), nil), nil)
 	if err != nil {
 		return value.Value{}, nil
 	}
