@@ -170,7 +170,10 @@ func (n *Node) explainForeignKey(ctx context.Context, statements []sqlplan.Bound
 		return failure
 	}
 	defer t.Close()
-	t.UseSequences(sharedSequences{n})
+	t.UseSequences(n.changeSequence)
+	numbers := t.BeginNumbers(0)
+	defer t.EndNumbers()
+	defer t.ReuseNumbers(numbers)
 	for _, b := range statements {
 		for _, part := range b.Parts() {
 			planned := *part.Plan

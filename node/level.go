@@ -66,17 +66,37 @@ func (n *Node) raiseLevel(ctx context.Context, to feature.Level) error {
 // newClusterWait is how long a new cluster may need until its members have connected and the level is raised.
 const newClusterWait = 5 * time.Second
 
+// AwaitLevel implements pgwire.Backend.
+func (n *Node) AwaitLevel(ctx context.Context) error {
+	level := n.supportedLevel()
+	older := func(p transport.PeerState) bool { return p.Hello.NodeID != 0 && feature.Level(p.Hello.Level) < level }
+	if n.fsm.Schema().Level >= level || n.levelAwaited.Load() || slices.ContainsFunc(n.transport.Peers(), older) {
+		return nil
+	}
+	if err := n.CatchUp(ctx); err != nil {
+		return err
+	}
+	// A member that has not connected may be starting, or down for long.
+	limited, cancel := context.WithTimeout(ctx, absentMemberWait)
+	defer cancel()
+	if n.awaitLevel(limited, level); len(n.levelHolders(level)) == 0 {
+		n.awaitLevel(ctx, level)
+	}
+	n.levelAwaited.Store(ctx.Err() == nil)
+	return ctx.Err()
+}
+
+// absentMemberWait is how long the first statements wait for a member that holds the level back because it has not connected.
+const absentMemberWait = 2 * time.Second
+
 // awaitLevel waits for a feature level that a new cluster is about to reach. It may return before that.
 func (n *Node) awaitLevel(ctx context.Context, level feature.Level) {
 	ctx, cancel := context.WithTimeout(ctx, newClusterWait)
 	defer cancel()
-	ticker := time.NewTicker(levelInterval)
-	defer ticker.Stop()
-	for n.fsm.Schema().Level < level {
-		select {
-		case <-ctx.Done():
+	for {
+		next := n.progress.applied() + 1
+		if n.fsm.Schema().Level >= level || n.progress.wait(ctx, next) != nil {
 			return
-		case <-ticker.C:
 		}
 	}
 }

@@ -24,7 +24,7 @@ func (n *Node) executeLocked(ctx context.Context, statements []sqlplan.Bound) (r
 }
 
 func (n *Node) executeOnce(ctx context.Context, statements []sqlplan.Bound) ([]value.Result, error) {
-	t, err := n.Begin(ctx, pgwire.ReadCommitted)
+	t, err := n.Begin(ctx, pgwire.ReadCommitted, nil)
 	if err != nil {
 		return nil, err
 	}

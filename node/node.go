@@ -99,6 +99,8 @@ type Node struct {
 
 	seedMu sync.Mutex
 	seeds  *mathrand.ChaCha8 // guarded by seedMu
+
+	levelAwaited atomic.Bool // a statement has waited for the feature level, so that later ones do not
 }
 
 // view is the state of the Raft core after the driver's last turn.

@@ -39,6 +39,8 @@ type transaction struct {
 	since    uint64 // see sqlfsm.TransactionID
 	newest   bool   // the running statement has seen what was acknowledged before it
 	fresh    bool   // it has just begun, on the newest state
+	// temporary are the session's temporary relations, as of the beginning or of the commit.
+	temporary *sqlfsm.Temporary
 }
 
 // statementAttempts is how often a statement is executed because rows have changed. Its locks stay from attempt to attempt,
@@ -50,7 +52,7 @@ const statementAttempts = 100
 const manyChanges = 50
 
 // Begin implements pgwire.Backend.
-func (n *Node) Begin(ctx context.Context, isolation pgwire.Isolation) (pgwire.Transaction, error) {
+func (n *Node) Begin(ctx context.Context, isolation pgwire.Isolation, temporary pgwire.Temporary) (pgwire.Transaction, error) {
 	if err := n.checkTransactions(ctx, "interactive transactions"); err != nil {
 		return nil, err
 	}
@@ -60,12 +62,13 @@ func (n *Node) Begin(ctx context.Context, isolation pgwire.Isolation) (pgwire.Tr
 	if err := n.service.refusal(false); err != nil {
 		return nil, err
 	}
-	t, err := n.fsm.Begin(ctx, isolation == pgwire.Serializable)
+	relations, _ := temporary.(*sqlfsm.Temporary)
+	t, err := n.fsm.BeginWith(ctx, isolation == pgwire.Serializable, relations)
 	if err != nil {
 		return nil, err
 	}
-	t.UseSequences(sharedSequences{n})
-	return &transaction{Transaction: t, node: n, ctx: ctx, locks: n.beginLocks(ctx), snapshot: isolation > pgwire.ReadCommitted, fresh: true}, nil
+	t.UseSequences(n.changeSequence)
+	return &transaction{Transaction: t, node: n, ctx: ctx, locks: n.beginLocks(ctx), snapshot: isolation > pgwire.ReadCommitted, fresh: true, temporary: relations}, nil
 }
 
 // hasTransactions reports whether all members support transactions.
@@ -164,7 +167,10 @@ func (t *transaction) execute(b sqlplan.Bound) (value.Result, error) {
 		return t.read(b)
 	}
 	t.newest, t.fresh = false, false
+	numbers := t.BeginNumbers(len(b.Rows))
+	defer t.EndNumbers()
 	for range statementAttempts {
+		t.ReuseNumbers(numbers)
 		result, again, err := t.attempt(b)
 		if err != nil {
 			return value.Result{}, clientSchemaError(err)
@@ -217,7 +223,10 @@ func (t *transaction) attempt(b sqlplan.Bound) (result value.Result, again bool,
 			return result, true, nil
 		}
 		if err != nil {
+			numbers := t.BeginNumbers(0) // both may execute the statement again
 			again, err = t.awaitKeys(b, t.ExplainForeignKey(b, err))
+			t.ReuseNumbers(numbers)
+			t.EndNumbers()
 			return result, again, err
 		}
 		if again, err = t.reserveNumbers(); again || err != nil {
@@ -339,13 +348,18 @@ func (t *transaction) LockTable(x *sqlplan.LockTable) error {
 	t.fresh = false // others may commit while it waits
 	var list []locks.Lock
 	for _, table := range x.Tables {
+		if sqlplan.IsTemporary(table) {
+			continue
+		}
 		list = append(list, locks.Lock{Name: locks.Name{Space: sqlfsm.Space(table)}, Mode: locks.Mode(x.Mode)})
 	}
 	policy := locks.Wait
 	if x.NoWait {
 		policy = locks.NoWait
 	}
-	t.fresh = false // others may commit during the wait
+	if list == nil {
+		return nil
+	}
 	_, err := t.ask(list, policy)
 	if errors.Is(err, errLockNotAvailable) {
 		return errcode.Newf(errcode.LockNotAvailable, `could not obtain lock on relation "%s"`, x.Tables[0])
@@ -373,27 +387,6 @@ func (t *transaction) reserveNumbers() (again bool, err error) {
 		}
 	}
 	return false, nil
-}
-
-// Commit implements pgwire.Transaction.
-func (t *transaction) Commit() error {
-	defer t.Close()
-	if !t.Changed() {
-		return nil
-	}
-	if err := t.CheckDeferred(); err != nil {
-		return err
-	}
-	out := t.node.propose(t.ctx, func(h *sqlfsm.Header) []byte {
-		data := t.AppendTransaction(nil, h, t.id())
-		t.Transaction.Close() // the copy need not wait for the log
-		return data
-	})
-	var e *errcode.Error
-	if errors.As(out.Err, &e) && e.Code == errcode.StatementCompletionUnknown && t.since > 0 {
-		return e.WithHint("Ask any member: SELECT quorate_transaction_status('%s').", t.ID())
-	}
-	return out.Err
 }
 
 // ID implements pgwire.Transaction.

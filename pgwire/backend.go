@@ -20,6 +20,9 @@ type Backend interface {
 	// session then plans a statement again in which a name was unknown.
 	CatchUp(ctx context.Context) error
 
+	// AwaitLevel waits if the cluster is about to reach a higher feature level, as a new one is.
+	AwaitLevel(ctx context.Context) error
+
 	// ReadView opens a view of the database at one point of the log. With Linearizable it includes everything that was
 	// acknowledged before the call; with Stale it is what this node has applied. With many, several queries may read
 	// from the view. Without it there is at most one.
@@ -38,8 +41,8 @@ type Backend interface {
 	// UnlockAdvisory releases locks. With wait, others can have them when it returns.
 	UnlockAdvisory(ctx context.Context, numbers []uint64, wait bool)
 
-	// Begin opens an interactive transaction that can write.
-	Begin(ctx context.Context, isolation Isolation) (Transaction, error)
+	// Begin opens an interactive transaction that can write. temporary is nil, or from the session's last Transaction.
+	Begin(ctx context.Context, isolation Isolation, temporary Temporary) (Transaction, error)
 
 	// Execute executes statements as one atomic command in the log, and returns their results in order. After an error
 	// nothing has changed, and results are those of the statements before the failed one. The error is ErrSchemaChanged
@@ -121,6 +124,8 @@ type Transaction interface {
 	ID() string
 	// Commit ends the transaction, also with an error.
 	Commit() error
+	// Temporary returns the temporary relations that the session has after Commit, nil if it has none.
+	Temporary() Temporary
 }
 
 // Rows are the rows of a running query.

@@ -74,7 +74,9 @@ func (r *repeatReader) Read(b []byte) (int, error) {
 
 func (*instantBackend) TransactionStatus(context.Context, string) (string, error) { panic("not used") }
 
-func (*instantBackend) Begin(context.Context, Isolation) (Transaction, error) { panic("not used") }
+func (*instantBackend) Begin(context.Context, Isolation, Temporary) (Transaction, error) {
+	panic("not used")
+}
 
 // discardConn is a bufferConn that discards the output.
 type discardConn struct{ bufferConn }
@@ -129,3 +131,5 @@ func BenchmarkPreparedWrite(b *testing.B) {
 func BenchmarkSimpleRead(b *testing.B) {
 	benchmarkMessages(b, nil, []pgproto3.FrontendMessage{&pgproto3.Query{String: "select k, v from kv where k = 42"}})
 }
+
+func (*instantBackend) AwaitLevel(context.Context) error { return nil }

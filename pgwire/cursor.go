@@ -65,7 +65,7 @@ func (s *session) declareCursor(d *portal) error {
 
 // openCursor starts a cursor's query.
 func (s *session) openCursor(p *portal) error {
-	if s.own != nil || s.hasSnapshot() && s.needsOwn(false) {
+	if s.own != nil || s.needsTemporary(p.plan) || s.hasSnapshot() && s.needsOwn(false) {
 		if err := s.openOwn(); err != nil {
 			return err
 		}

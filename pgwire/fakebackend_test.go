@@ -153,7 +153,9 @@ func (b *fakeBackend) TransactionStatus(_ context.Context, id string) (string, e
 	return map[string]string{"1-1": "committed", "1-2": "aborted"}[id], nil
 }
 
-func (b *fakeBackend) Begin(ctx context.Context, isolation Isolation) (Transaction, error) {
+func (b *fakeBackend) AwaitLevel(context.Context) error { return nil }
+
+func (b *fakeBackend) Begin(ctx context.Context, isolation Isolation, _ Temporary) (Transaction, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.logf("transaction%s", map[bool]string{true: " with a snapshot"}[isolation > ReadCommitted])
@@ -179,6 +181,8 @@ func (t *fakeTransaction) logf(format string, args ...any) {
 }
 
 func (t *fakeTransaction) Schema() *sqlplan.Schema { return t.schema }
+
+func (t *fakeTransaction) Temporary() Temporary { return nil }
 
 func (t *fakeTransaction) Refresh() error {
 	if !t.snapshot {

@@ -24,6 +24,9 @@ func (s *session) needsOwn(last bool) bool {
 	local, locks, identified := false, false, false
 	for i := range tx.steps {
 		plan := tx.steps[i].portal.plan
+		if s.needsTemporary(plan) {
+			return true
+		}
 		local, locks = local || plan.Local, locks || plan.Locking != nil || plan.Picks != nil
 		identified = identified || slices.Contains(plan.Session, sqlplan.TransactionID)
 	}
@@ -55,7 +58,7 @@ func (s *session) openOwn() error {
 		s.tx.view.Close()
 		s.tx.view = nil
 	}
-	own, err := s.server.Backend.Begin(s.ctx, s.isolation())
+	own, err := s.server.Backend.Begin(s.ctx, s.isolation(), s.temporary)
 	if err != nil {
 		return err
 	}
@@ -153,7 +156,9 @@ func (s *session) commitOwn() error {
 	s.closeOpen()
 	own := s.own
 	s.own = nil
-	return own.Commit()
+	err := own.Commit()
+	s.temporary = own.Temporary()
+	return err
 }
 
 // TransactionStatus implements pgfunc.Session.

@@ -119,6 +119,17 @@ func (s *session) planStatement(text string, types []uint32) (*sqlplan.Plan, *sq
 	if s.block != nil && s.block.failed && !isSyntaxError(err) {
 		return plan, schema, s.checkFailed(plan)
 	}
+	if schema.Level < feature.Newest && s.dependsOnLevel(plan, err) {
+		if err := s.server.Backend.AwaitLevel(s.ctx); err != nil {
+			return nil, nil, err
+		}
+		if s.server.Backend.Schema().Level > schema.Level {
+			if err := s.planAgain(); err != nil {
+				return nil, nil, err
+			}
+			return s.planStatement(text, types)
+		}
+	}
 	if err == nil || !isUnresolved(err) || s.tx.view != nil {
 		return plan, schema, err
 	}
@@ -151,6 +162,18 @@ func (s *session) planStatement(text string, types []uint32) (*sqlplan.Plan, *sq
 	schema = s.schema()
 	plan, err = s.plan(schema, text, types)
 	return plan, schema, err
+}
+
+// dependsOnLevel reports whether a statement should wait for a feature level that the cluster is about to reach: it was refused,
+// or it writes. Others must also work without a quorum.
+func (s *session) dependsOnLevel(plan *sqlplan.Plan, err error) bool {
+	if s.own != nil || s.tx.view != nil {
+		return false
+	}
+	if err != nil {
+		return !isSyntaxError(err) && s.env.consistency != Stale
+	}
+	return plan.Kind == sqlplan.Write || plan.Kind == sqlplan.Listen
 }
 
 // planText plans a statement. If it is an EXECUTE, the text and the plan are those of the prepared statement with the

@@ -44,6 +44,7 @@ type session struct {
 	advisory    advisoryLocks
 	listening   listening
 	own         Transaction     // executes the statements of a transaction that writes; nil: there is none
+	temporary   Temporary       // nil: the session has no temporary relations
 	skipping    bool            // after an error, until Sync
 	copying     bool            // COPY FROM is reading messages
 	ctx         context.Context // of the message that is being executed
@@ -96,6 +97,7 @@ func (s *session) run(packet *startupPacket) {
 		Str("app", s.env.applicationName).Str("remote", remote(s.conn)).Logger()
 	defer s.cancelBase(nil)
 	defer s.releaseLargeBuffer()
+	defer s.dropTemporary()
 	defer s.closeCursor("")
 	defer s.closePortals()
 	defer s.advisory.end(s)

@@ -101,7 +101,7 @@ func (s *session) sessionCommand(p *portal, several bool) error {
 	case sqlplan.Deallocate:
 		err = s.deallocate(plan.Setting.Name)
 	case sqlplan.Discard:
-		if several || s.block != nil {
+		if tag == "DISCARD ALL" && (several || s.block != nil || s.own != nil || len(s.tx.steps) > 0 && s.temporary != nil) {
 			err = errcode.Newf(errcode.ActiveSQLTransaction, "%s cannot run inside a transaction block", tag)
 		} else {
 			s.discard(tag)
@@ -213,9 +213,11 @@ func (s *session) deallocate(name string) error {
 	return nil
 }
 
-// discard executes DISCARD ALL and DISCARD SEQUENCES.
+// discard executes DISCARD ALL, SEQUENCES and PLANS.
 func (s *session) discard(tag string) {
-	s.sequences = sequenceNumbers{}
+	if tag != "DISCARD PLANS" { // plans are never stale
+		s.sequences = sequenceNumbers{}
+	}
 	if tag != "DISCARD ALL" {
 		return
 	}
@@ -225,6 +227,10 @@ func (s *session) discard(tag string) {
 	s.closeCursor("")
 	s.UnlockAll(s.ctx)
 	s.unlistenAll()
+	if s.temporary != nil {
+		s.dropTemporary()
+		s.tx.schema = s.tx.base
+	}
 }
 
 // show executes SHOW.

@@ -68,7 +68,7 @@ func (s *session) schema() *sqlplan.Schema {
 	}
 	if s.tx.schema == nil {
 		s.tx.base = s.server.Backend.Schema()
-		s.tx.schema = s.tx.base
+		s.tx.schema = s.withTemporary(s.tx.base)
 	}
 	for _, plan := range s.tx.defined {
 		s.tx.schema = s.tx.schema.After(plan)
@@ -81,7 +81,7 @@ func (s *session) schema() *sqlplan.Schema {
 func (s *session) enqueue(p *portal, maxRows uint32) error {
 	plan := p.plan
 	if plan.Kind == sqlplan.Write && p.state == portalNew {
-		if p.env.readOnly {
+		if p.env.readOnly && !plan.OnlyTemporary {
 			return errcode.Newf(errcode.ReadOnlySQLTransaction, "cannot execute %s in a read-only transaction", plan.Tag)
 		}
 	}
@@ -91,7 +91,7 @@ func (s *session) enqueue(p *portal, maxRows uint32) error {
 	if s.block != nil {
 		s.block.queried = true
 	}
-	if plan.Calls && s.own == nil && p.state == portalNew {
+	if plan.Calls && s.own == nil && !s.needsTemporary(plan) && p.state == portalNew {
 		return s.runCall(p, maxRows)
 	}
 	s.tx.steps = append(s.tx.steps, step{portal: p, maxRows: maxRows, before: len(s.tx.tail)})
@@ -422,7 +422,7 @@ func (s *session) planAgain() error {
 		}
 		base = s.server.Backend.Schema()
 	}
-	tx.base, tx.schema, tx.defined = base, base, nil
+	tx.base, tx.schema, tx.defined = base, s.withTemporary(base), nil
 	for i := range tx.steps {
 		p := tx.steps[i].portal
 		if p.state != portalQueued {

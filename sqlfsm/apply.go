@@ -318,6 +318,9 @@ func (f *FSM) applySQL(e *Entry, r *Result, known *batchFailure) error {
 	if err != nil {
 		f.writer.schema = before
 		f.sequences.Fail()
+		if refused := (*errcode.Error)(nil); errors.As(err, &refused) && refused.Code == errcode.StatementTooComplex {
+			f.sequences.Rewind() // its node executes it again
+		}
 	}
 	if n := len(r.Results); n > 0 && e.Collect {
 		r.Results[n-1].Numbers = f.sequences.Numbers()
@@ -325,12 +328,14 @@ func (f *FSM) applySQL(e *Entry, r *Result, known *batchFailure) error {
 	return f.endEntry(e, r, defined, err)
 }
 
-// answer makes a row with one value the result of an entry that has no statements.
+// answer adds a row with one value to the result of an entry that has no statements.
 func (f *FSM) answer(e *Entry, r *Result, v value.Value) {
 	row := []value.Value{v}
 	f.effects.resultRow(row)
 	f.rowsShown = true
-	r.Results = make([]value.Result, 1)
+	if r.Results == nil {
+		r.Results = make([]value.Result, 1)
+	}
 	if e.Collect {
 		r.Results[0].Rows.Append(row)
 	}

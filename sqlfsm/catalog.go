@@ -57,7 +57,11 @@ func (v *ReadView) attachCatalog() error {
 	if r.catalog == v.shown {
 		return nil
 	}
-	d, err := v.fsm.catalogs.of(v.shown, r)
+	kept := &v.fsm.catalogs
+	if r.workspace != nil && v.shown != v.fsm.published.Load() {
+		kept = &r.workspace.catalogs
+	}
+	d, err := kept.of(v.shown, r)
 	if err != nil {
 		return err
 	}

@@ -8,7 +8,6 @@ import (
 
 	"github.com/quorate/quorate/internal/errcode"
 	"github.com/quorate/quorate/internal/value"
-	"github.com/quorate/quorate/sqlplan"
 )
 
 // SQLite numbers the rows of an AUTOINCREMENT table by the highest number that it has used so far. Two open transactions
@@ -99,16 +98,17 @@ func (t *Transaction) use() {
 
 // AppendNumbers appends an encoded command that reserves numbers to dst. Its result is a row with the first one.
 func AppendNumbers(dst []byte, h *Header, table string, count int64) []byte {
-	own := *h
-	own.Kind = KindNumbers
-	return AppendCommand(dst, &own, []sqlplan.Bound{{Plan: &sqlplan.Plan{SQL: table, Columns: []sqlplan.ResultColumn{}}, Args: []value.Value{value.Int(count)}}})
+	return appendNumbers(dst, h, table, value.Int(count))
 }
 
 // reserveNumbers applies a command of KindNumbers.
 func (f *FSM) reserveNumbers(e *Entry, r *Result) (defined bool, err error) {
 	var s statement
 	f.decoder.begin(e.Data)
-	if f.decoder.next(&s); f.decoder.err != nil || len(s.args) != 1 {
+	if f.decoder.next(&s); f.decoder.err == nil && len(s.args) == 3 {
+		return false, f.applySequenceOp(e, r, &s)
+	}
+	if f.decoder.err != nil || len(s.args) != 1 {
 		return false, fmt.Errorf("%w: a reservation of numbers", errMalformed)
 	}
 	name, count := string(s.sql), s.args[0].Int()

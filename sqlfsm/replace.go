@@ -32,20 +32,17 @@ func (x *executor) replace(t *sqlplan.TypeChange) error {
 	if err != nil {
 		return err
 	}
-	w := x.writer
-	err = errors.Join(w.db.Configure(sqlite.Defensive, false), w.db.Configure(sqlite.WritableSchema, true))
-	switch {
-	case err != nil:
-	case t.Op == sqlplan.RenameIndex:
-		err = w.query("UPDATE main.sqlite_schema SET name = ?2, sql = ?3 WHERE rowid = ?1", nil,
-			value.Int(old.rowid), value.String(t.NewName), value.String(renamedDeclaration(old.sql, quoteName(t.NewName))))
-	default:
-		var made *object
-		if made, err = x.object(kind, t.NewName); err == nil {
-			err = x.replaceTable(old, made, t.Op == sqlplan.ReplaceTable)
+	err = x.writer.writeSchemaTable(func() error {
+		if t.Op == sqlplan.RenameIndex {
+			return x.writer.query("UPDATE main.sqlite_schema SET name = ?2, sql = ?3 WHERE rowid = ?1", nil,
+				value.Int(old.rowid), value.String(t.NewName), value.String(renamedDeclaration(old.sql, quoteName(t.NewName))))
 		}
-	}
-	err = errors.Join(err, w.db.Configure(sqlite.WritableSchema, false), w.db.Configure(sqlite.Defensive, true))
+		made, err := x.object(kind, t.NewName)
+		if err != nil {
+			return err
+		}
+		return x.replaceTable(old, made, t.Op == sqlplan.ReplaceTable)
+	})
 	if err != nil {
 		return err
 	}
@@ -153,4 +150,13 @@ func violatedByRow(err error) error {
 		v.Message = fmt.Sprintf(`check constraint "%s" of relation "%s" is violated by some row`, constraint, table)
 	}
 	return &v
+}
+
+// writeSchemaTable calls write, which may change sqlite_schema.
+func (c *connection) writeSchemaTable(write func() error) error {
+	err := errors.Join(c.db.Configure(sqlite.Defensive, false), c.db.Configure(sqlite.WritableSchema, true))
+	if err == nil {
+		err = write()
+	}
+	return errors.Join(err, c.db.Configure(sqlite.WritableSchema, false), c.db.Configure(sqlite.Defensive, true))
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/internal/sqlite"
 	"github.com/quorate/quorate/internal/value"
+	"github.com/quorate/quorate/sqlplan"
 )
 
 // rowEvent is one change of a row, as the preupdate hook reports it.
@@ -130,9 +131,9 @@ func (s *rowStates) addAll(w *workspace) error {
 	return nil
 }
 
-// written reports whether rows were changed, not only locked.
+// written reports whether rows of the database were changed, not only locked.
 func (s *rowStates) written() bool {
-	return slices.ContainsFunc(s.list, (*rowState).changes)
+	return slices.ContainsFunc(s.list, func(r *rowState) bool { return r.changes() && !sqlplan.IsTemporary(r.name.table) })
 }
 
 // changes reports whether the row was changed, not only locked.

@@ -48,6 +48,9 @@ type lockList struct {
 }
 
 func (l *lockList) add(table string, key uint64, s sqlplan.LockStrength) {
+	if sqlplan.IsTemporary(table) {
+		key ^= l.w.salt << 1 // other sessions have tables of the same name
+	}
 	name := RowLock{Table: table, Space: Space(table), Key: key}
 	if l.strengths[name] == 0 {
 		l.order = append(l.order, name)
@@ -64,6 +67,9 @@ func (l *lockList) list() []RowLock {
 
 // event adds the locks for the change of a row.
 func (l *lockList) event(e *rowEvent) error {
+	if sqlplan.IsTemporary(e.table) {
+		return nil
+	}
 	t, err := l.w.rowTable(e.table)
 	if err != nil {
 		return err
@@ -177,7 +183,7 @@ func (t *Transaction) ChangedTables() (tables []string) {
 		return nil
 	}
 	for _, r := range t.last.rows.list {
-		if r.changes() && !slices.Contains(tables, r.name.table) {
+		if r.changes() && !slices.Contains(tables, r.name.table) && !sqlplan.IsTemporary(r.name.table) {
 			tables = append(tables, r.name.table)
 		}
 	}
@@ -213,8 +219,10 @@ func (t *Transaction) Obstacles(b sqlplan.Bound) ([]RowLock, error) {
 	return l.list(), nil
 }
 
-// Defines reports whether the last statement was DDL.
-func (t *Transaction) Defines() bool { return t.last != nil && t.last.statement != nil }
+// Defines reports whether the last statement was DDL on the database.
+func (t *Transaction) Defines() bool {
+	return t.last != nil && t.last.statement != nil && !t.last.temporary
+}
 
 // DefinedTables returns the tables whose definition the last statement has changed, except new ones.
 func (t *Transaction) DefinedTables() (tables []string) {

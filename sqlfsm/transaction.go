@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"encoding/binary"
 	"errors"
+	"iter"
 
 	"github.com/quorate/quorate/internal/errcode"
 	"github.com/quorate/quorate/internal/sqlite"
@@ -26,12 +27,13 @@ type Transaction struct {
 	last      *transactionPart
 	violates  bool // the last statement has left a deferred foreign key violated
 	before    *publishedSchema
-	planned   uint64              // the version of the schema for which DDL was planned
 	schemas   uint64              // number of schemas that the transaction has defined
 	sequences map[string]sequence // by AUTOINCREMENT table
 	reads     map[string]bool     // tables that a SERIALIZABLE transaction has read; nil: it is another one
 	numbers   *transactionSequences
 	modes     *constraintModes
+	temporary *Temporary // that it began with, or nil
+	ids       temporaryIDs
 }
 
 type transactionLevel struct {
@@ -48,6 +50,11 @@ var ErrRowsChanged = errors.New("sqlfsm: rows of the last statement have changed
 // error. A serializable one can be committed only if no table that it has read has changed since. The caller must call
 // Close.
 func (f *FSM) Begin(ctx context.Context, serializable bool) (*Transaction, error) {
+	return f.BeginWith(ctx, serializable, nil)
+}
+
+// BeginWith is Begin for a session with temporary relations, which may be nil.
+func (f *FSM) BeginWith(ctx context.Context, serializable bool, temporary *Temporary) (*Transaction, error) {
 	w, err := f.takeWorkspace()
 	if err != nil {
 		return nil, err
@@ -63,6 +70,7 @@ func (f *FSM) Begin(ctx context.Context, serializable bool) (*Transaction, error
 	}
 	t.numbers = newTransactionSequences(t)
 	w.writer.sequences = t.numbers
+	t.useTemporary(temporary)
 	if err := t.begin(); err != nil {
 		t.Close()
 		return nil, err
@@ -109,7 +117,7 @@ func (t *Transaction) tryOpen() error {
 	if err != nil {
 		return err
 	}
-	t.ended = false
+	t.ended, t.shown = false, t.temporary.over(t.shown)
 	t.base = t.shown.schema.Version
 	t.version = t.base
 	return t.start()
@@ -136,6 +144,9 @@ func (t *Transaction) start() error {
 	if err := w.runOwn(w.own.begin); err != nil {
 		return err
 	}
+	if err := t.addTemporary(); err != nil {
+		return err
+	}
 	return t.deferConstraints()
 }
 
@@ -145,16 +156,27 @@ func (t *Transaction) Schema() *sqlplan.Schema { return t.shown.schema }
 // Index returns the index of the state that the transaction sees, apart from its own changes.
 func (t *Transaction) Index() uint64 { return t.index }
 
-// Changed reports whether the transaction has changed anything, so that it needs an entry.
+// Changed reports whether the transaction has changed anything in the database, so that it needs an entry.
 func (t *Transaction) Changed() bool {
-	for _, l := range t.levels {
-		for _, p := range l.parts {
-			if p.statement != nil || p.rows.written() || len(p.notified.list) > 0 {
-				return true
-			}
+	for p := range t.parts() {
+		if p.statement != nil && !p.temporary || p.rows.written() || len(p.notified.list) > 0 {
+			return true
 		}
 	}
 	return false
+}
+
+// parts returns what the transaction has done before its last statement.
+func (t *Transaction) parts() iter.Seq[*transactionPart] {
+	return func(yield func(*transactionPart) bool) {
+		for _, l := range t.levels {
+			for _, p := range l.parts {
+				if !yield(p) {
+					return
+				}
+			}
+		}
+	}
 }
 
 // Query starts a query.
@@ -165,6 +187,9 @@ func (t *Transaction) Query(b sqlplan.Bound) (*Rows, error) {
 		// SQLite cannot detach what the open transaction has read.
 		t.w.undo()
 		err = errors.Join(t.reader.detachCatalog(), t.remake(false))
+	}
+	if err == nil && t.numbers.loaded && len(t.numbers.own) > 0 {
+		err = t.w.saveSequences() // the query may read their rows
 	}
 	err = t.explainWrite(err)
 	t.reader.mu.Unlock()
@@ -226,9 +251,7 @@ func (t *Transaction) Execute(b sqlplan.Bound) (result value.Result, err error) 
 	w.events, w.notified = w.events[:0], notifications{}
 	t.numbers.begin()
 	if s.schema {
-		if t.shown.schema.Version&ownSchema == 0 {
-			t.planned = t.base
-		}
+		t.last.temporary = b.Plan.DefinesTemporary()
 		t.last.statement, t.last.micros = &b, w.writer.micros
 		rand.Read(t.last.seed[:])
 		err = t.define(t.last)
@@ -301,7 +324,7 @@ func (t *Transaction) size() (n int) {
 	return n
 }
 
-// define executes the DDL of a part. At the first time it also describes the new schema.
+// define executes the DDL of a part. It also describes the new schema, once for each schema of the database.
 func (t *Transaction) define(p *transactionPart) error {
 	w, b := t.w, p.statement
 	w.defined = true
@@ -314,15 +337,23 @@ func (t *Transaction) define(p *transactionPart) error {
 	}
 	w.writer.random.Seed(p.seed)
 	defer w.writer.seedReader() // later statements must not get the same numbers again
-	var result value.Result
-	err := w.runStatement(&statement{schema: true, sql: []byte(b.Plan.SQL), types: b.Plan.Types, args: b.Args}, &result, false, false)
+	run := func() error {
+		return w.runStatement(&statement{schema: true, sql: []byte(b.Plan.SQL), types: b.Plan.Types, args: b.Args}, new(value.Result), false, false)
+	}
+	var err error
+	if p.temporary {
+		err = t.defineTemporary(p, run)
+	} else {
+		err = run()
+	}
 	if err != nil {
 		return err
 	}
 	if refused := w.checkSchema(); refused != nil {
 		return refused
 	}
-	if p.defined == nil {
+	if p.defined == nil || p.base != t.base {
+		p.base = t.base
 		t.schemas++
 		schema, err := w.writer.describeSchema(t.shown, w.writer.schema, w.retyped)
 		if err != nil {

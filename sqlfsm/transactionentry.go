@@ -38,6 +38,9 @@ type transactionPart struct {
 	rows      rowStates
 	statement *sqlplan.Bound
 	defined   *publishedSchema // by the statement
+	base      uint64           // the version of the database's schema on which it has defined that
+	temporary bool             // the statement defines temporary relations,
+	firstID   int64            // whose object ids begin here
 	// micros and seed are the statement's time and PRNG seed. It may write rows, which later parts change.
 	micros   int64
 	seed     [32]byte
@@ -46,11 +49,14 @@ type transactionPart struct {
 
 // append appends the encoded part to an entry.
 func (p *transactionPart) append(dst []byte) []byte {
+	if p.temporary {
+		return dst
+	}
 	if p.statement != nil {
 		dst = binary.BigEndian.AppendUint64(append(dst, partStatement), uint64(p.micros))
 		return appendStatement(append(dst, p.seed[:]...), p.statement)
 	}
-	changes := p.rows.changes()
+	changes := slices.DeleteFunc(p.rows.changes(), func(c tableChange) bool { return sqlplan.IsTemporary(c.table.name) })
 	if len(changes) == 0 {
 		return dst
 	}

@@ -28,7 +28,7 @@ func (t *Transaction) Verify() error {
 		}
 	}
 	err := t.verify(last)
-	if err == nil || !t.Changed() {
+	if err == nil || !t.Changed() && t.Changes() == 0 && t.shown == t.levels[0].shown {
 		return err
 	}
 	// The statement may need what the transaction has done before.
@@ -41,16 +41,16 @@ func (t *Transaction) Verify() error {
 
 // verify makes the changes of parts on the newest state.
 func (t *Transaction) verify(parts ...*transactionPart) error {
-	probe, err := t.fsm.Begin(t.reader.ctx, false)
+	probe, err := t.fsm.BeginWith(t.reader.ctx, false, t.temporary)
 	if err != nil {
 		return err
 	}
 	defer probe.Close()
 	probe.reader.mu.Lock()
 	defer probe.reader.mu.Unlock()
-	probe.planned = t.planned
 	for _, p := range parts {
-		if err := probe.repeat(p); err != nil {
+		own := *p // repeat notes the state in it
+		if err := probe.repeat(&own); err != nil {
 			return probe.explainWrite(err)
 		}
 	}
@@ -136,7 +136,7 @@ func (t *Transaction) tryRemake(newest bool) error {
 // repeat makes the changes of a part again.
 func (t *Transaction) repeat(p *transactionPart) error {
 	if p.statement != nil {
-		if t.planned != t.base {
+		if p.base != t.base && !p.temporary {
 			return errSchemaConflict()
 		}
 		return t.define(p)

@@ -2,7 +2,6 @@ package sqlfsm
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"strings"
 
@@ -12,12 +11,8 @@ import (
 	"github.com/quorate/quorate/sqlplan/pgfunc"
 )
 
-// SharedSequences gives an interactive transaction numbers of sequences that others use too. Numbers that the transaction does not
-// keep are lost.
-type SharedSequences interface {
-	Next(ctx context.Context, key string, count int) ([]int64, error)
-	Set(ctx context.Context, key string, n int64, called bool) error
-}
+// SharedSequences executes a command of AppendSequenceOp for an interactive transaction, and returns the numbers in its result.
+type SharedSequences func(ctx context.Context, op SequenceOp, key string, a, b int64) ([]int64, error)
 
 // UseSequences sets from where the transaction gets numbers.
 func (t *Transaction) UseSequences(s SharedSequences) { t.numbers.shared = s }
@@ -25,29 +20,30 @@ func (t *Transaction) UseSequences(s SharedSequences) { t.numbers.shared = s }
 // transactionSequences implements pgfunc.Sequences for an interactive transaction. The sequences that it has created or restarted are
 // its own until it commits; others belong to the cluster.
 type transactionSequences struct {
-	t      *Transaction
-	shared SharedSequences
-	loaded bool                     // the workspace's sequences are those of the database, with the transaction's changes
-	own    map[string]sequences.Row // what its own sequences have reached, by key
-	ahead  map[string][]int64       // numbers that are still to be used
-	asked  map[string]int           // how many numbers the running statement has asked for
-	drawn  map[string]int64         // the last number of each sequence
-	last   string                   // the sequence that Next was called for last
-	given  []string                 // the keys of the sequences that have given numbers to the running statement
+	t         *Transaction
+	shared    SharedSequences
+	loaded    bool                     // the workspace's sequences are those of the database, with the transaction's changes
+	own       map[string]sequences.Row // what its own sequences have reached, by key
+	restarted map[string]bool          // the keys of those that it has created or restarted
+	ahead     map[string][]int64       // numbers that are still to be used
+	asked     map[string]int           // how many numbers the running statement has asked for
+	drawn     map[string]int64         // the last number of each sequence
+	last      string                   // the sequence that Next was called for last
+	given     []string                 // the keys of the sequences that have given numbers to the running statement
+
+	// See BeginNumbers.
+	depth, expected int
+	used            []usedNumber
 }
 
 var _ pgfunc.Sequences = (*transactionSequences)(nil)
-
-// mostAhead bounds how many numbers a statement asks for at once. A statement that needs many asks for more each time, because each
-// question takes an entry in the log.
-const mostAhead = 1024
 
 func newTransactionSequences(t *Transaction) *transactionSequences {
 	return &transactionSequences{t: t, own: make(map[string]sequences.Row), ahead: make(map[string][]int64), drawn: make(map[string]int64)}
 }
 
 // begin begins a statement.
-func (s *transactionSequences) begin() { s.asked, s.given = nil, nil }
+func (s *transactionSequences) begin() { s.given = nil }
 
 // isOwn reports whether the transaction has created or restarted a sequence.
 func (s *transactionSequences) isOwn(key string) bool {
@@ -57,15 +53,16 @@ func (s *transactionSequences) isOwn(key string) bool {
 
 // Next implements pgfunc.Sequences.
 func (s *transactionSequences) Next(key string) (n int64, err error) {
+	before := s.own[key].SequencePosition
 	if s.isOwn(key) {
 		if n, err = s.t.w.sequences.Next(key); err != nil {
 			return 0, err
 		}
-		s.own[key] = s.t.w.sequences.Row(key)
+		s.reached(s.t.w.sequences.Row(key))
 	} else {
 		if len(s.ahead[key]) == 0 {
-			count := max(1, min(s.asked[key], mostAhead))
-			if s.ahead[key], err = s.shared.Next(s.t.reader.ctx, key, count); err != nil {
+			count := min(max(1, s.expected, 4*s.asked[key]), mostAhead)
+			if s.ahead[key], err = s.shared(s.t.reader.ctx, TakeNumbers, key, int64(count), 0); err != nil {
 				return 0, err
 			}
 			if s.asked == nil {
@@ -75,9 +72,17 @@ func (s *transactionSequences) Next(key string) (n int64, err error) {
 		}
 		n, s.ahead[key] = s.ahead[key][0], s.ahead[key][1:]
 	}
-	s.last = key
+	s.last, s.used = key, append(s.used, usedNumber{key, n, before})
 	s.draw(key, n)
 	return n, nil
+}
+
+// reached notes the position of an own sequence. A temporary one keeps it after a rollback, unless the transaction has defined it.
+func (s *transactionSequences) reached(row sequences.Row) {
+	s.own[row.Key] = row
+	if m := s.t.temporary; m != nil && m.sequences[row.Key].ID == row.ID && row.ID != 0 && !s.restarted[row.Key] {
+		m.sequences[row.Key] = row
+	}
 }
 
 func (s *transactionSequences) draw(key string, n int64) {
@@ -93,10 +98,15 @@ func (s *transactionSequences) Set(key string, n int64, called bool) error {
 		if err := s.t.w.sequences.Set(key, n, called); err != nil {
 			return err
 		}
-		s.own[key] = s.t.w.sequences.Row(key)
+		s.reached(s.t.w.sequences.Row(key))
 	} else {
 		delete(s.ahead, key)
-		if err := s.shared.Set(s.t.reader.ctx, key, n, called); err != nil {
+		for i := range s.used {
+			if s.used[i].key == key {
+				s.used[i].key = "" // it cannot be used again
+			}
+		}
+		if _, err := s.shared(s.t.reader.ctx, SetNumber, key, n, value.Bool(called).Int()); err != nil {
 			return err
 		}
 	}
@@ -119,6 +129,9 @@ func (s *transactionSequences) Drawn(key string) (n int64, ok bool) {
 func (s *transactionSequences) Find(name string, id int64) (key string, err error) {
 	if err := s.load(); err != nil {
 		return "", err
+	}
+	if key, err := s.t.w.sequences.Find(sqlplan.TemporaryPrefix+name, 0); err == nil {
+		return key, nil
 	}
 	return s.t.w.sequences.Find(name, id)
 }
@@ -151,6 +164,10 @@ func (s *transactionSequences) define(types []sqlplan.TypeChange, again bool) er
 			return err
 		}
 		if c.Position != nil && !again {
+			if s.restarted == nil {
+				s.restarted = make(map[string]bool)
+			}
+			s.restarted[c.Key] = true
 			s.own[c.Key] = sequences.Row{Sequence: c.Sequence, SequencePosition: *c.Position}
 		}
 	}
@@ -172,7 +189,16 @@ func (s *transactionSequences) prune() {
 			}
 		}
 	}
-	maps.DeleteFunc(s.own, func(key string, _ sequences.Row) bool { return !defined[key] })
+	for key := range s.restarted {
+		if defined[key] {
+			continue
+		}
+		delete(s.restarted, key)
+		delete(s.own, key)
+		if m := s.t.temporary; m != nil && m.sequences[key].Key == key {
+			s.own[key] = m.sequences[key]
+		}
+	}
 }
 
 // goOn makes the transaction's own sequences go on after their definitions were executed again.
@@ -188,7 +214,7 @@ func (s *transactionSequences) goOn() {
 func (s *transactionSequences) positions() *sqlplan.Bound {
 	plan := &sqlplan.Plan{Kind: sqlplan.Write, SQL: "DROP VIEW IF EXISTS " + quoteName(reservedPrefix+"comment"), Schema: true}
 	for key, row := range s.own {
-		if rel := s.t.shown.schema.SequenceByKey(key); rel != nil {
+		if rel := s.t.shown.schema.SequenceByKey(key); rel != nil && !sqlplan.IsTemporary(rel.Name) {
 			c := sqlplan.SequenceChange{Sequence: *rel.Sequence, Position: &row.SequencePosition}
 			plan.Types = append(plan.Types, c.TypeChange())
 		}

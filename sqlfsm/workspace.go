@@ -18,6 +18,7 @@ type workspace struct {
 	overlay  *sqlite.Overlay
 	catalogs catalogs // those of schemas that the transaction has defined
 	version  uint64   // of the schema that the connection's statements were compiled with
+	salt     uint64   // for locks that exclude nobody
 	defined  bool     // the schema was changed: SQLite may have one in memory that does not exist any more
 
 	deferring bool // foreign keys may be deferred otherwise than they were declared
@@ -46,7 +47,7 @@ func (f *FSM) openWorkspace() (*workspace, error) {
 	c := &connection{db: overlay.Conn, cache: newCache(readerStatements), random: rand.NewChaCha8([32]byte{})}
 	r := &reader{connection: c, ctx: context.Background()}
 	r.since.Store(noView)
-	w := &workspace{overlay: overlay, reader: r, executor: executor{writer: c, budget: budget{maxSteps: unlimitedSteps, maxBytes: statementBytes, maxHeld: statementHeldBytes}}}
+	w := &workspace{overlay: overlay, salt: rand.Uint64(), reader: r, executor: executor{writer: c, budget: budget{maxSteps: unlimitedSteps, maxBytes: statementBytes, maxHeld: statementHeldBytes}}}
 	r.workspace = w
 	w.setHooks(f)
 	if err := w.prepare(); err != nil {

@@ -63,6 +63,10 @@ type Plan struct {
 	Calls bool
 	// Schema is set for DDL, which changes the schema version.
 	Schema bool
+	// Temporary is set if the statement uses temporary relations, and OnlyTemporary if it is no DDL and writes to no others.
+	Temporary, OnlyTemporary bool
+	// OnCommit is that of the temporary table that the statement creates.
+	OnCommit OnCommit
 	// Types are the changes to the type table that belong to the DDL.
 	Types []TypeChange
 	// ScanOrder says what in a Write depends on the order in which SQLite reads a table, or "" (scanorder.go).

@@ -56,6 +56,7 @@ func (s *Schema) Plan(text string, o Options) (*Plan, error) {
 	plan.SchemaVersion = s.Version
 	plan.UsesTimeZone = r.zoneUsed
 	plan.Volatile = r.volatile
+	plan.noteTemporary()
 	return plan, nil
 }
 

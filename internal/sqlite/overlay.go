@@ -30,6 +30,7 @@ type Overlay struct {
 	first               []byte // page 1, as the connection sees it
 	pages               uint32
 	written             writtenPages
+	trees               *Trees // see Use
 	// epoch is the change counter in the header. A new one makes SQLite forget the pages of the previous copy.
 	epoch   uint32
 	failure error // from reading or writing a page
@@ -151,6 +152,9 @@ func (o *Overlay) Restore() {
 	o.failure = nil
 	o.epoch++
 	o.pages = uint32(o.base.Pages())
+	if o.trees != nil {
+		o.pages = o.trees.last
+	}
 	binary.BigEndian.PutUint32(o.first[24:], o.epoch)
 	binary.BigEndian.PutUint32(o.first[28:], o.pages)
 	binary.BigEndian.PutUint32(o.first[92:], o.epoch)
@@ -186,6 +190,11 @@ func (o *Overlay) read(dst []byte, page uint32) ([]byte, error) {
 // load copies a page of the copy to b.
 func (o *Overlay) load(page uint32, b []byte) error {
 	if found, err := o.written.read(page, b); found || err != nil {
+		return err
+	}
+	if page >= firstTreePage && o.trees != nil {
+		clear(b)
+		_, err := o.trees.storage.read(page, b)
 		return err
 	}
 	if page == 1 {

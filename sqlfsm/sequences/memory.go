@@ -28,7 +28,8 @@ type Row struct {
 type sequence struct {
 	Row
 	touched bool
-	drawn   bool // it has got numbers, of which number is the last
+	before  sqlplan.SequencePosition // at the first touch
+	drawn   bool                     // it has got numbers, of which number is the last
 	number  int64
 }
 
@@ -102,9 +103,20 @@ func (m *Memory) Fail() {
 	m.undo = m.undo[:0]
 }
 
+// Rewind takes back the numbers that the running command has got, after Fail.
+func (m *Memory) Rewind() {
+	for _, key := range m.touched {
+		if s := m.byKey[key]; s != nil && s.touched {
+			s.SequencePosition, s.drawn = s.before, false
+		}
+	}
+}
+
+// touch is called before a sequence's position changes.
 func (m *Memory) touch(s *sequence) {
+	m.changed[s.Key] = true
 	if !s.touched {
-		s.touched = true
+		s.touched, s.before = true, s.SequencePosition
 		m.note(s.Key)
 	}
 }
@@ -134,8 +146,8 @@ func (m *Memory) Row(key string) Row {
 func (m *Memory) Repeat(rows []Row) {
 	for _, r := range rows {
 		if s := m.byKey[r.Key]; s != nil {
-			s.SequencePosition = r.SequencePosition
 			m.touch(s)
+			s.SequencePosition = r.SequencePosition
 		}
 	}
 }

@@ -28,6 +28,7 @@ func (m *Memory) Next(key string) (int64, error) {
 			return 0, err
 		}
 	}
+	m.touch(s)
 	s.Last, s.Called = next, true
 	m.draw(s)
 	m.last = s
@@ -54,7 +55,6 @@ func (s *sequence) following() (int64, error) {
 
 func (m *Memory) draw(s *sequence) {
 	s.drawn, s.number = true, s.Last
-	m.touch(s)
 }
 
 // Set implements pgfunc.Sequences.
@@ -66,12 +66,25 @@ func (m *Memory) Set(key string, n int64, called bool) error {
 	if n < s.Min || n > s.Max {
 		return errcode.Newf(errcode.NumericValueOutOfRange, "setval: value %d is out of bounds for sequence \"%s\" (%d..%d)", n, s.Name, s.Min, s.Max)
 	}
+	m.touch(s)
 	s.Last, s.Called = n, called
 	if called {
 		m.draw(s)
 	}
-	m.touch(s)
 	return nil
+}
+
+// Return takes back the numbers from first to last, unless the sequence has given others since.
+func (m *Memory) Return(key string, first, last int64) {
+	s := m.byKey[key]
+	if s == nil || !s.Called || s.Last != last || first < s.Min || first > s.Max {
+		return
+	}
+	m.touch(s)
+	s.Last = first - s.Increment
+	if overflows := s.Last < first != (s.Increment > 0); overflows || s.Last < s.Min || s.Last > s.Max {
+		s.Last, s.Called = first, false
+	}
 }
 
 // Drawn implements pgfunc.Sequences.
