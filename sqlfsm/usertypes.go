@@ -1,6 +1,7 @@
 package sqlfsm
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 
@@ -92,8 +93,32 @@ func (c *connection) Labels(key string) *pgtype.Labels {
 	return nil
 }
 
+// EnumLabels returns the labels of the enum with an object id, nil if there is none.
+func (c *connection) EnumLabels(oid uint32) *pgtype.Labels {
+	if c.schema == nil {
+		return nil
+	}
+	if t := c.schema.types.Of(oid); t != nil {
+		return t.Enum()
+	}
+	return nil
+}
+
+func (c *connection) compareRows(a, b []byte) int {
+	if bytes.Equal(a, b) {
+		return 0
+	}
+	key := func(row []byte) []byte {
+		return pgtype.AppendKey(nil, pgtype.Record, value.TextBytes(row), c.EnumLabels)
+	}
+	return bytes.Compare(key(a), key(b))
+}
+
 // collation finds the collations of types.
 func (c *connection) collation(name string) func(a, b []byte) int {
+	if name == pgfunc.RowCollation {
+		return c.compareRows
+	}
 	key, isEnum := pgfunc.EnumOf(name)
 	if !isEnum {
 		return pgfunc.Collation(name)

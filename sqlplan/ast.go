@@ -35,9 +35,10 @@ type (
 		from          *rangeItem
 		col           *rangeColumn
 	}
-	// star is * or t.* in a select list.
+	// star is *, t.* or (x).*.
 	star struct {
 		node
+		of    expr // x
 		table string
 	}
 	unary struct {
@@ -159,6 +160,8 @@ type (
 		agg      bool
 		written  string // in a stored declaration: the comment after the call (writtenNames)
 		own      bool   // made by the parser, of its first argument: it can call functions that users cannot
+
+		definition []pgtype.Field // in FROM: AS (name type, …)
 	}
 	exists struct {
 		node
@@ -320,7 +323,6 @@ type outColumn struct {
 	emit    string // in SQLite's SQL; unique in the query
 	typ     pgtype.Type
 	notNull bool
-	fields  []recordField // of a record
 	// The table column that it shows, for RowDescription.
 	relation  uint32
 	attribute int16

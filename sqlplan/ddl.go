@@ -221,6 +221,7 @@ func (r *resolver) newTable(s *createTable) *newTable {
 				return t
 			}
 		}
+		r.storable(d.pos, d.name, d.typ)
 		if pgtype.ElementOf(d.typ.OID) != 0 {
 			r.needsArrays(d.pos)
 		}
@@ -691,7 +692,7 @@ func (r *resolver) createView(s *createView) *Plan {
 		if c.typ.OID == pgtype.Unknown {
 			c.typ = pgtype.Of(pgtype.Text)
 		}
-		rel.Columns = append(rel.Columns, Column{Name: c.name, Type: c.typ})
+		rel.Columns = append(rel.Columns, Column{Name: c.name, Type: viewColumnType(c.typ)})
 	}
 	plan := r.schemaPlan("CREATE VIEW", func(p *printer) {
 		p.w("CREATE VIEW ")

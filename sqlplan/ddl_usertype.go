@@ -46,6 +46,12 @@ func (r *resolver) createEnum(s *createEnum) *Plan {
 		t.Number = r.schema.Types.Next
 	}
 	t.Key = freeName(strings.TrimSuffix(t.Name, "[]"), func(key string) bool { return r.schema.Types.Keyed(key) != nil })
+	if s.fields != nil {
+		t.Kind, t.Fields = CompositeType, s.fields
+	}
+	for _, f := range s.fields {
+		r.storable(s.target.pos, f.Name, f.Type)
+	}
 	for i, label := range s.labels {
 		r.checkLabel(label)
 		if slices.ContainsFunc(t.Labels, func(l EnumLabel) bool { return l.Name == label.name }) {

@@ -10,7 +10,7 @@ import (
 // checked. Package pgtype cannot do that: it does not know the schema.
 func (s *Schema) CheckLabels(oid uint32, v value.Value) error {
 	t := s.Types.Of(oid)
-	if t == nil || v.IsNull() {
+	if t == nil || t.Kind != EnumType || v.IsNull() {
 		return nil
 	}
 	if pgtype.ElementOf(oid) != 0 {

@@ -172,7 +172,10 @@ func (p *parser) specialCall() expr {
 		return make(word, a, p.expr())
 	case "row":
 		p.open()
-		r := &row{node: node{pos: pos}, items: p.exprList()}
+		r := &row{node: node{pos: pos}}
+		if !p.isOp(")") {
+			r.items = p.exprList()
+		}
 		p.expectOp(")")
 		return r
 	case "extract":

@@ -120,7 +120,7 @@ func (p *parser) infix(left expr, prec int) expr {
 			return &cast{node: node{pos: pos}, x: left, to: p.castType()}
 		case "[":
 			p.term()
-			return &subscript{node: node{pos: pos}, x: left, parts: p.subscripts()}
+			return p.selections(&subscript{node: node{pos: pos}, x: left, parts: p.subscripts()})
 		}
 		p.term()
 		p.advance()
@@ -304,7 +304,7 @@ func (p *parser) prefix() expr {
 				WithHint("Parameters are $1 to $%d.", maxParams))
 			n = 1
 		}
-		return &param{node: node{t.pos, pgtype.Of(pgtype.Unknown)}, n: n}
+		return p.selections(&param{node: node{t.pos, pgtype.Of(pgtype.Unknown)}, n: n})
 	case tokOp:
 		switch t.text {
 		case "(":
@@ -384,15 +384,12 @@ func (p *parser) parenthesis() expr {
 	if p.startsQuery() {
 		q := p.query()
 		p.expectOp(")")
-		return &subquery{node: node{pos: pos}, sub: q}
+		return p.selections(&subquery{node: node{pos: pos}, sub: q})
 	}
 	list := p.exprList()
 	p.expectOp(")")
 	if len(list) == 1 {
-		if p.acceptOp(".") {
-			return &fieldOf{node: node{pos: pos}, x: list[0], name: p.label()}
-		}
-		return list[0]
+		return p.selections(list[0])
 	}
 	return &row{node: node{pos: pos}, items: list}
 }

@@ -523,7 +523,7 @@ func (p *parser) fromFunction() fromItem {
 		return nil
 	}
 	f := &functionRef{pos: pos, call: c, ordinality: p.accept2("with", "ordinality")}
-	f.alias, f.columns = p.alias()
+	p.functionAlias(f)
 	return f
 }
 
@@ -544,7 +544,7 @@ func (p *parser) rowsFrom() fromItem {
 	p.expectOp(")")
 	f.call, f.more = calls[0], calls[1:]
 	f.ordinality = p.accept2("with", "ordinality")
-	f.alias, f.columns = p.alias()
+	p.functionAlias(f)
 	return f
 }
 

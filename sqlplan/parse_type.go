@@ -39,7 +39,7 @@ func (p *parser) scalarType(byName func(string) (uint32, bool)) pgtype.Type {
 		p.stop(p.fail(pos, errcode.UndefinedObject, "type \"%s\" does not exist", name))
 	}
 	oid, ok := p.typeNamed(name, quoted, schema, byName)
-	if !ok || oid == pgtype.Unknown || oid == pgtype.Any || oid == pgtype.Record || oid == pgtype.Void {
+	if !ok || oid == pgtype.Unknown || oid == pgtype.Any || oid == pgtype.Void {
 		p.stop(p.fail(pos, errcode.UndefinedObject, "type \"%s\" does not exist", name))
 		return pgtype.Type{}
 	}

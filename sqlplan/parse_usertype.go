@@ -11,6 +11,7 @@ type (
 	createEnum struct {
 		target *tableRef
 		labels []nameAt
+		fields []pgtype.Field // of a composite type; nil for an enum
 	}
 	// alterType is ALTER TYPE. Without a kind it has no effect.
 	alterType struct {
@@ -39,7 +40,9 @@ func (p *parser) createType() statement {
 	switch {
 	case p.accept2("as", "enum"):
 	case p.is("as") && p.peek().isOp("("):
-		p.unsupported(pos, "a composite type").WithHint("Use several columns, a table, or jsonb.")
+		p.advance()
+		s.fields = p.fieldDefinitions()
+		return s
 	case p.is("as"):
 		p.advance()
 		p.unsupported(pos, "CREATE TYPE … AS %s", strings.ToUpper(p.tok.text)).WithHint("Types can be enums and domains.")

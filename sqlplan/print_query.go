@@ -332,6 +332,10 @@ func (p *printer) arrays(arrays []expr) {
 // setColumn writes a column of what arrays returns.
 func (p *printer) setColumn(x *columnRef) {
 	c := x.col.set
+	if c.row != nil {
+		p.expr(fieldCall(x.from.ref(c.row, x.pos), c.column, pgtype.Field{Name: x.col.name, Type: x.col.typ}))
+		return
+	}
 	row := quoteName(x.from.emit)
 	if x.col.typ.OID == pgtype.Bytea { // in a list it is \\x and digits
 		p.w("unhex(substr(")

@@ -15,10 +15,6 @@ func (r *resolver) inArray(x *in, sc *scope) expr {
 	if r.err != nil {
 		return x
 	}
-	if _, isRow := x.x.(*row); isRow {
-		r.unsupported(x.pos, "a row in = ANY (array)")
-		return x
-	}
 	items, array, element := r.arrayOperand(x.array, sc)
 	if r.err != nil {
 		return x
@@ -75,7 +71,10 @@ func (r *resolver) listOf(array expr) expr {
 
 // quantified resolves x op ANY (…) and x op ALL (…), as a query over the elements of an array or the rows of a query.
 func (r *resolver) quantified(x *quantified, sc *scope) expr {
-	left := r.expr(x.x, sc)
+	left := r.tuple(x.x, sc)
+	if x.array != nil {
+		left = r.packed(left)
+	}
 	if r.err != nil {
 		return x
 	}

@@ -14,7 +14,7 @@ import (
 
 // call resolves a function call. The planner implements some functions itself; the others are in pgfunc.
 func (r *resolver) call(x *call, sc *scope) expr {
-	if e, isSet := r.setInList(x, "", sc); isSet {
+	if e, isSet := r.setInList(x, sc); isSet {
 		return e
 	}
 	if e, done := r.plannerFunction(x, sc); done {
@@ -35,10 +35,6 @@ func (r *resolver) call(x *call, sc *scope) expr {
 		defer func() { sc.core.inside-- }()
 	}
 	for i, a := range x.args {
-		if _, ok := a.(*star); ok {
-			r.fail(a.base().pos, errcode.SyntaxError, `syntax error at or near "*"`)
-			return x
-		}
 		x.args[i] = r.exprOrIndex(i == 0 && (x.name == "bm25" || x.name == "highlight" || x.name == "snippet"), a, sc)
 	}
 	if r.err != nil {
@@ -486,12 +482,15 @@ func (r *resolver) applyFunction(x *call, f *pgfunc.Function, sc *scope) expr {
 		r.orderable(x)
 		x.args[0] = r.comparedBy(x.args[0], "<")
 	}
+	types := typesOf(x.args)
 	if f.TypeArgs {
 		for _, a := range x.args[:len(x.args):len(x.args)] {
 			x.args = append(x.args, integer(x.pos, int64(a.base().typ.OID)))
 		}
 	}
-	if f.TimeZone {
+	if f.TimeZone && f.TypeArgs && r.stored != "" {
+		x.args = append(x.args, r.zoneFor(x.pos, types...))
+	} else if f.TimeZone {
 		x.args = append(x.args, r.session(x.pos, TimeZone))
 	}
 	if f.Notifier {
@@ -527,10 +526,7 @@ func (r *resolver) jsonElements(x *call) {
 	if isInteger(t) || isFloat(t) || isText(t) || t == 0 {
 		return
 	}
-	zone := text(at, "UTC")
-	if t == pgtype.Timestamptz {
-		zone = r.session(at, TimeZone)
-	}
+	zone := r.zoneFor(at, (*a).base().typ)
 	element := &emitCall{node: node{at, pgtype.Of(pgtype.JSON)}, name: "q_to_json", args: []expr{*a, integer(at, int64(t)), zone}}
 	*a = &emitCall{node: element.node, name: "json", args: []expr{element}}
 }
@@ -671,7 +667,7 @@ func (r *resolver) sortable(e expr) {
 	case pgtype.JSON, pgtype.ArrayOf(pgtype.JSON):
 		r.fail(e.base().pos, errcode.UndefinedFunction, "could not identify an ordering operator for type %s", formatType(t)).
 			WithHint("Use an explicit ordering operator or modify the query.")
-	case pgtype.JSONB, pgtype.ArrayOf(pgtype.JSONB), pgtype.Record:
+	case pgtype.JSONB:
 		r.unsupported(e.base().pos, "sorting by a value of type %s", formatType(t))
 	}
 }

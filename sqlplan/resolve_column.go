@@ -33,6 +33,11 @@ func (r *resolver) column(x *columnRef, sc *scope) expr {
 			return e
 		}
 	}
+	if x.table == "" {
+		if e := r.wholeRow(x.pos, x.column, sc); e != nil {
+			return e
+		}
+	}
 	r.noColumn(x, sc)
 	return x
 }
@@ -147,6 +152,12 @@ func (item *rangeItem) ref(c *rangeColumn, pos int) *columnRef {
 
 // expandStar returns the columns that * or t.* stands for.
 func (r *resolver) expandStar(x *star, sc *scope) []selectItem {
+	if x.of != nil {
+		return r.expandRow(r.expr(x.of, sc))
+	}
+	if sc == nil {
+		sc = &scope{}
+	}
 	var items []selectItem
 	if x.table == "" {
 		if len(sc.items) == 0 {
@@ -173,6 +184,10 @@ func (r *resolver) expandStar(x *star, sc *scope) []selectItem {
 			items = append(items, selectItem{x: item.ref(c, x.pos), alias: c.name})
 		}
 	}
+	if !found && x.table != "" && sc.parent != nil {
+		return r.expandStar(x, sc.parent)
+	}
+	sc.used = sc.used || found
 	if !found && x.table != "" {
 		r.fail(x.pos, errcode.UndefinedTable, "missing FROM-clause entry for table \"%s\"", x.table)
 	}

@@ -66,10 +66,6 @@ func (r *resolver) assign(e expr, item *rangeItem, column int) expr {
 		r.untyped([]expr{e})
 		return e
 	}
-	if _, isRow := e.(*row); isRow {
-		r.fail(e.base().pos, errcode.DatatypeMismatch, "column \"%s\" is of type %s but expression is of type record", c.Name, formatType(to))
-		return e
-	}
 	if from := e.base().typ; pgtype.CastOf(from.OID, to.OID) < assigned {
 		r.fail(e.base().pos, errcode.DatatypeMismatch, "column \"%s\" is of type %s but expression is of type %s", c.Name, formatType(to), formatType(from)).
 			WithHint("You will need to rewrite or cast the expression.")
@@ -204,6 +200,9 @@ func (r *resolver) tooMany(pos int, s *insertStatement, values, columns int) boo
 // out of the statement. Otherwise DEFAULT is replaced by the expression that it stands for.
 func (r *resolver) insertValues(s *insertStatement, item *rangeItem, columns []int) []int {
 	rows := s.source.values.rows
+	for i, row := range rows {
+		rows[i] = r.expandedList(row, r.outer)
+	}
 	for _, row := range rows {
 		if len(row) != len(rows[0]) {
 			r.fail(row[0].base().pos, errcode.SyntaxError, "VALUES lists must all be the same length")

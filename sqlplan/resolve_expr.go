@@ -29,10 +29,14 @@ func (r *resolver) expr(e expr, sc *scope) expr {
 		if x.col != nil {
 			return x
 		}
-		return r.noRecord(r.column(x, sc))
+		return r.column(x, sc)
 	case *unary:
 		return r.unary(x, sc)
 	case *binary:
+		if _, isRow := x.l.(*row); isRow && (slices.Contains(comparisons, x.op) || x.op == "IS" || x.op == "IS NOT") {
+			x.l, x.r = r.tuple(x.l, sc), r.tuple(x.r, sc)
+			return r.binary(x)
+		}
 		x.l = r.exprOrIndex(x.op == "MATCH", x.l, sc)
 		x.r = r.expr(x.r, sc)
 		return r.binary(x)
@@ -45,6 +49,8 @@ func (r *resolver) expr(e expr, sc *scope) expr {
 		x.x = r.expr(x.x, sc)
 		if x.what != "NULL" {
 			x.x = r.boolean(x.x, "IS "+x.what)
+		} else if pgtype.IsRow(x.x.base().typ.OID) {
+			return r.rowIsNull(x)
 		}
 		x.typ = boolType()
 	case *between:
@@ -73,10 +79,7 @@ func (r *resolver) expr(e expr, sc *scope) expr {
 			x.single = singleRow(x.sub)
 		}
 	case *row:
-		for i, item := range x.items {
-			x.items[i] = r.expr(item, sc)
-		}
-		x.typ = pgtype.Of(pgtype.Record)
+		return r.packed(r.tuple(x, sc))
 	case *collate:
 		inner := r.expr(x.x, sc)
 		if t := inner.base().typ.OID; r.err == nil && t != 0 && !pgtype.IsString(t) {
@@ -98,7 +101,7 @@ func (r *resolver) expr(e expr, sc *scope) expr {
 	case *defaultValue:
 		r.fail(x.pos, errcode.SyntaxError, "DEFAULT is not allowed in this context")
 	case *star:
-		r.fail(x.pos, errcode.SyntaxError, `syntax error at or near "*"`)
+		return r.starValue(x, sc)
 	case *raise:
 		if x.message != nil {
 			x.message = r.coerce(r.expr(x.message, sc), pgtype.Of(pgtype.Text), implicit)
@@ -188,7 +191,7 @@ func (r *resolver) prefix(x *unary) expr {
 }
 
 func (r *resolver) between(x *between, sc *scope) expr {
-	x.x, x.lo, x.hi = r.expr(x.x, sc), r.expr(x.lo, sc), r.expr(x.hi, sc)
+	x.x, x.lo, x.hi = r.tuple(x.x, sc), r.tuple(x.lo, sc), r.tuple(x.hi, sc)
 	if r.err != nil {
 		return x
 	}
@@ -200,45 +203,26 @@ func (r *resolver) between(x *between, sc *scope) expr {
 }
 
 func (r *resolver) in(x *in, sc *scope) expr {
-	x.x = r.expr(x.x, sc)
+	x.x = r.tuple(x.x, sc)
 	x.typ = boolType()
 	if x.sub != nil {
 		return r.inQuery(x, sc)
 	}
 	if x.array != nil {
+		x.x = r.packed(x.x)
 		if e := r.inArray(x, sc); e != nil {
 			return e
 		}
 	}
 	for i, e := range x.list {
-		x.list[i] = r.expr(e, sc)
+		x.list[i] = r.tuple(e, sc)
 	}
 	if r.err != nil {
 		return x
 	}
-	left, ok := x.x.(*row)
-	if !ok {
-		list := append([]expr{x.x}, x.list...)
-		r.comparable(list, x.pos, "=")
-		x.x, x.list = list[0], list[1:]
-		return x
-	}
-	for i := range left.items {
-		list := []expr{left.items[i]}
-		for _, e := range x.list {
-			right, ok := e.(*row)
-			if !ok || len(right.items) != len(left.items) {
-				r.fail(e.base().pos, errcode.SyntaxError, "unequal number of entries in row expressions")
-				return x
-			}
-			list = append(list, right.items[i])
-		}
-		r.comparable(list, x.pos, "=")
-		left.items[i] = list[0]
-		for j, e := range x.list {
-			e.(*row).items[i] = list[j+1]
-		}
-	}
+	list := append([]expr{x.x}, x.list...)
+	r.comparable(list, x.pos, "=")
+	x.x, x.list = list[0], list[1:]
 	return x
 }
 
@@ -360,6 +344,9 @@ func operandName(t pgtype.Type) string {
 // comparable converts the operands of a comparison to a common type (PostgreSQL manual, section 10.2) and returns it.
 func (r *resolver) comparable(list []expr, pos int, op string) pgtype.Type {
 	types := typesOf(list)
+	if slices.ContainsFunc(types, func(t pgtype.Type) bool { return pgtype.IsRow(t.OID) }) {
+		return r.comparableRows(list, pos, op)
+	}
 	t, ok := commonType(types)
 	if !ok || !sameElements(types) {
 		other := conflicting(types)
@@ -408,7 +395,7 @@ func sameElements(types []pgtype.Type) bool {
 	first := uint32(0)
 	for _, t := range types {
 		element := pgtype.ElementOf(t.OID)
-		if element != 0 && first != 0 && element != first && !pgtype.IsVector(t.OID) {
+		if element != 0 && first != 0 && element != first && !pgtype.IsVector(t.OID) && !pgtype.IsRow(element) {
 			return false
 		}
 		first = max(first, element)
@@ -474,12 +461,12 @@ func (r *resolver) untyped(list []expr) {
 func (r *resolver) caseExpr(x *caseExpr, sc *scope) expr {
 	var conds []expr
 	if x.operand != nil {
-		x.operand = r.expr(x.operand, sc)
+		x.operand = r.tuple(x.operand, sc)
 		conds = append(conds, x.operand)
 	}
 	var results []expr
 	for _, w := range x.whens {
-		cond := r.expr(w.cond, sc)
+		cond := r.tuple(w.cond, sc)
 		if x.operand == nil {
 			cond = r.boolean(cond, "CASE/WHEN")
 		}
@@ -562,6 +549,9 @@ func (r *resolver) cast(x *cast, sc *scope) expr {
 	if r.err != nil || !r.knowsType(x.pos, x.to) {
 		return x
 	}
+	if pgtype.HasRows(x.to.OID) || pgtype.HasRows(inner.base().typ.OID) {
+		return r.coerceRow(inner, x.to, explicit)
+	}
 	if pgtype.IsReg(x.to.OID) {
 		return r.castToReg(x, inner)
 	}
@@ -582,10 +572,6 @@ func (r *resolver) cast(x *cast, sc *scope) expr {
 	}
 	if t := inner.base().typ; t.OID == 0 {
 		return r.castCall(inner, t, x.to, explicit)
-	}
-	if _, isRow := inner.(*row); isRow {
-		r.cannotConvert(x.pos, pgtype.Of(pgtype.Record), x.to)
-		return x
 	}
 	return r.coerce(inner, x.to, explicit)
 }

@@ -25,7 +25,6 @@ func (r *resolver) fromItem(f fromItem, sc *scope) fromItem {
 		if x.lateral {
 			return r.lateralQuery(x, sc)
 		}
-		r.recordsAllowed = true
 		var cols []outColumn
 		cols, x.once = r.queryActs(x.sub, sc.parent)
 		return r.addSubquery(x, cols, sc)
@@ -70,7 +69,7 @@ func (r *resolver) addItem(item *rangeItem, pos int, sc *scope) {
 func rangeColumns(cols []outColumn) []rangeColumn {
 	out := make([]rangeColumn, len(cols))
 	for i, c := range cols {
-		out[i] = rangeColumn{name: c.name, emit: c.emit, typ: c.typ, notNull: c.notNull, fields: c.fields}
+		out[i] = rangeColumn{name: c.name, emit: c.emit, typ: c.typ, notNull: c.notNull}
 	}
 	return out
 }
@@ -350,19 +349,19 @@ func (r *resolver) functionRef(x *functionRef, sc *scope) fromItem {
 		alias = x.call.name
 	}
 	beside := lateral(sc)
-	if x.ordinality || x.more != nil {
+	if x.ordinality || x.more != nil || x.call.definition != nil {
 		return r.setInFrom(x, alias, r.allParts(x, beside), sc)
 	}
 	parts, lists, ok := r.setParts(x.call, beside, true)
 	if r.err != nil {
 		return x
 	}
-	if lists != nil && len(slices.Concat(lists...)) > 0 {
+	if items := slices.Concat(lists...); len(items) > 0 && !slices.ContainsFunc(items, mayBeRow) {
 		return r.unnestLists(x, alias, lists, sc)
 	}
 	if ok {
 		r.constructorParts(parts, x.call.args[:len(lists)], beside)
-		return r.setInFrom(x, alias, parts, sc)
+		return r.setInFrom(x, alias, r.fieldParts(x.call, parts), sc)
 	}
 	column := alias
 	if len(x.columns) > 0 {
@@ -402,6 +401,7 @@ func (r *resolver) allParts(x *functionRef, sc *scope) (all []setPart) {
 			array := r.newArray(c.pos, value.base().typ, []expr{value})
 			parts = []setPart{{typ: value.base().typ, array: array, column: -1}}
 		}
+		parts = r.fieldParts(c, parts)
 		for i := range parts {
 			if parts[i].name == "" && x.more != nil {
 				parts[i].name = c.name

@@ -54,24 +54,6 @@ func (r *resolver) binary(x *binary) expr {
 
 func (r *resolver) compare(x *binary) expr {
 	x.typ = boolType()
-	left, lrow := x.l.(*row)
-	right, rrow := x.r.(*row)
-	if lrow && rrow {
-		if len(left.items) != len(right.items) {
-			r.fail(x.pos, errcode.SyntaxError, "unequal number of entries in row expressions")
-			return x
-		}
-		for i := range left.items {
-			pair := []expr{left.items[i], right.items[i]}
-			r.comparable(pair, x.pos, x.op)
-			left.items[i], right.items[i] = pair[0], pair[1]
-		}
-		return x
-	}
-	if lrow || rrow {
-		r.unsupported(x.pos, "comparing a row with a single value")
-		return x
-	}
 	pair := []expr{x.l, x.r}
 	r.comparable(pair, x.pos, x.op)
 	x.l, x.r = pair[0], pair[1]

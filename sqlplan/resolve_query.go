@@ -14,8 +14,8 @@ func (r *resolver) query(q *query, outer *scope) []outColumn {
 	if r.err != nil {
 		return nil
 	}
-	records, acts := r.recordsAllowed, r.acts
-	r.recordsAllowed, r.acts = false, false
+	acts := r.acts
+	r.acts = false
 	defer r.with(q.with, outer)()
 	switch {
 	case q.core != nil:
@@ -40,11 +40,6 @@ func (r *resolver) query(q *query, outer *scope) []outColumn {
 	q.offset = r.limit(q.offset, "OFFSET", outer)
 	if r.write {
 		r.noteUnorderedLimit(q)
-	}
-	if q.core != nil && !records && r.err == nil {
-		for _, item := range q.core.items {
-			r.noRecord(item.x)
-		}
 	}
 	return q.cols
 }
@@ -89,7 +84,6 @@ func (r *resolver) with(w *with, outer *scope) (restore func()) {
 		if w.recursive && c.query.set != nil {
 			r.recursive(c, outer)
 		} else {
-			r.recordsAllowed = true
 			cols, acts := r.queryActs(c.query, outer)
 			if acts {
 				c.materialized = "MATERIALIZED"
@@ -254,7 +248,7 @@ func (r *resolver) items(list *[]selectItem, sc *scope) []outColumn {
 			name = r.schema.Types.columnName(name)
 		}
 		_, isColumn := item.x.(*columnRef)
-		item.x = r.listItem(item.x, sc)
+		item.x = r.expr(item.x, sc)
 		if r.err != nil {
 			return nil
 		}
@@ -270,10 +264,7 @@ func (r *resolver) items(list *[]selectItem, sc *scope) []outColumn {
 
 // outColumn describes a result column. isColumn is set if it was written as a column, without a cast.
 func (r *resolver) outColumn(item *selectItem, name string, isColumn bool) outColumn {
-	if _, isRow := item.x.(*row); isRow {
-		r.unsupported(item.x.base().pos, "a row as a result column")
-	}
-	col := outColumn{name: name, typ: item.x.base().typ, notNull: notNull(item.x), fields: fieldsOf(item.x)}
+	col := outColumn{name: name, typ: item.x.base().typ, notNull: notNull(item.x)}
 	if x, ok := item.x.(*columnRef); ok && isColumn && x.from != nil && x.from.relation != nil && x.col.attribute > 0 {
 		col.relation, col.attribute = x.from.relation.OID, x.col.attribute
 	}
@@ -590,6 +581,9 @@ func (r *resolver) values(v *values, outer *scope) []outColumn {
 	var sc *scope
 	if outer != nil {
 		sc = &scope{parent: outer, clause: "VALUES"}
+	}
+	for i, row := range v.rows {
+		v.rows[i] = r.expandedList(row, sc)
 	}
 	for _, row := range v.rows {
 		if len(row) != len(v.rows[0]) {

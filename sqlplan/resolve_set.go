@@ -17,16 +17,19 @@ type setPart struct {
 	name  string // "" for the alias
 	typ   pgtype.Type
 	array expr
-	// column is the number of a column if the elements of the array are rows, otherwise -1.
+	// column is the number of a column if the elements of the array are lists or rows, otherwise -1.
 	column int
+	row    pgtype.Type // of the elements, if they are rows and the part is a field
+	out    bool        // the column keeps its name if it is the only one
 }
 
 // setColumn is a column of a setRef.
 type setColumn struct {
 	set     *setRef
-	array   int  // of set.arrays
-	column  int  // see setPart
-	ordinal bool // WITH ORDINALITY
+	array   int          // of set.arrays
+	column  int          // see setPart
+	ordinal bool         // WITH ORDINALITY
+	row     *rangeColumn // of which it is a field
 }
 
 // sessionTables are the functions of our own SQL whose rows the session has. All columns are texts.
@@ -156,10 +159,16 @@ func (r *resolver) setInFrom(x *functionRef, alias string, parts []setPart, sc *
 	r.unambiguous(set.item)
 	for _, part := range parts {
 		name := part.name
-		if name == "" || len(parts) == 1 {
+		if name == "" || len(parts) == 1 && !part.out {
 			name = alias
 		}
 		set.item.columns = append(set.item.columns, rangeColumn{name: name, typ: part.typ, set: set.add(part)})
+	}
+	if len(set.arrays) == 1 && !x.ordinality {
+		first := set.item.columns[0]
+		if set.item.whole = first.set.row; first.set.row == nil && len(parts) == 1 {
+			set.item.whole = &first
+		}
 	}
 	if x.ordinality {
 		set.item.columns = append(set.item.columns, rangeColumn{name: "ordinality", typ: pgtype.Of(pgtype.Int8), notNull: true,
@@ -180,12 +189,59 @@ func (s *setRef) add(part setPart) *setColumn {
 		array = len(s.arrays)
 		s.arrays = append(s.arrays, part.array)
 	}
-	return &setColumn{set: s, array: array, column: part.column}
+	c := &setColumn{set: s, array: array, column: part.column}
+	if part.row.OID != 0 {
+		c.row = &rangeColumn{typ: part.row, set: &setColumn{set: s, array: array, column: -1}}
+	}
+	return c
 }
 
-// setInList resolves a set-returning function in a select list: it joins the SELECT's tables. field is the name of the
-// column that is asked for, "" for the only one, or wholeRow.
-func (r *resolver) setInList(x *call, field string, sc *scope) (expr, bool) {
+// fieldParts replaces the rows that a function in FROM returns by their fields.
+func (r *resolver) fieldParts(c *call, parts []setPart) (all []setPart) {
+	for _, part := range parts {
+		t := part.typ
+		switch {
+		case r.err != nil:
+			return nil
+		case c.definition != nil && part.column >= 0:
+			r.fail(c.pos, errcode.SyntaxError, "a column definition list is redundant for a function with OUT parameters")
+		case c.definition != nil && !pgtype.IsRow(t.OID):
+			r.fail(c.pos, errcode.SyntaxError, "a column definition list is only allowed for functions returning \"record\"")
+		case c.definition != nil && t.OID != pgtype.Record:
+			r.fail(c.pos, errcode.SyntaxError, "a column definition list is redundant for a function returning a named composite type")
+		case c.definition != nil:
+			t = r.recordType(c.definition)
+			part.array = r.coerce(part.array, pgtype.Type{OID: pgtype.ArrayOf(t.OID), Mod: t.Mod}, assigned)
+		case !pgtype.IsRow(t.OID) || part.column >= 0:
+			all = append(all, part)
+			continue
+		}
+		fields, known := r.fieldsOf(t)
+		if !known {
+			r.fail(c.pos, errcode.SyntaxError, "a column definition list is required for functions returning \"record\"")
+		} else if len(fields) == 0 {
+			r.unsupported(c.pos, "a function without columns in FROM")
+		}
+		for i, f := range fields {
+			all = append(all, setPart{name: f.Name, typ: f.Type, array: part.array, column: i, row: t, out: true})
+		}
+	}
+	return all
+}
+
+// mayBeRow reports whether an expression that is not resolved can be a row, or use other tables of FROM.
+func mayBeRow(e expr) bool {
+	switch x := e.(type) {
+	case *cast:
+		return pgtype.IsRow(x.to.OID)
+	case *row, *columnRef, *fieldOf:
+		return true
+	}
+	return false
+}
+
+// setInList resolves a set-returning function in a select list: it joins the SELECT's tables. Several columns become a row.
+func (r *resolver) setInList(x *call, sc *scope) (expr, bool) {
 	if sc == nil || sc.core == nil || sc.core.sets == nil || sc.clause != "" {
 		return nil, false
 	}
@@ -202,25 +258,10 @@ func (r *resolver) setInList(x *call, field string, sc *scope) (expr, bool) {
 	if lists != nil {
 		r.constructorParts(parts, x.args, sc)
 	}
-	i := 0
-	var record []recordField
-	if field != "" && field != wholeRow {
-		i = slices.IndexFunc(parts, func(p setPart) bool { return p.name == field })
-	}
-	switch {
-	case r.err != nil:
-		return x, true
-	case i < 0:
-		r.fail(x.pos, errcode.UndefinedColumn, "column \"%s\" not found in data type record", field)
-		return x, true
-	case field == wholeRow && len(parts) != 1:
-		if record = recordOf(parts); record == nil {
-			r.unsupported(x.pos, "%s() with several columns in a select list", x.name).WithHint("Write it in FROM.")
-			return x, true
-		}
-		parts = []setPart{{typ: pgtype.Of(pgtype.Record), array: parts[0].array, column: -1}}
-	case field == "" && len(parts) != 1:
+	if x.name == "unnest" && len(parts) > 1 {
 		r.unsupported(x.pos, "%s() with several columns in a select list", x.name).WithHint("Write it in FROM.")
+	}
+	if r.err != nil {
 		return x, true
 	}
 	if sets.item == nil {
@@ -228,8 +269,15 @@ func (r *resolver) setInList(x *call, field string, sc *scope) (expr, bool) {
 		name := fmt.Sprintf("set %d", r.ranges)
 		sets.item = &rangeItem{emit: name}
 	}
-	column := &rangeColumn{name: x.name, typ: parts[i].typ, set: sets.add(parts[i]), fields: record}
-	return sets.item.ref(column, x.pos), true
+	fields, columns := make([]pgtype.Field, len(parts)), make([]expr, len(parts))
+	for i, part := range parts {
+		fields[i] = fieldFor(part.name, part.typ)
+		columns[i] = sets.item.ref(&rangeColumn{name: x.name, typ: part.typ, set: sets.add(part)}, x.pos)
+	}
+	if len(parts) == 1 {
+		return columns[0], true
+	}
+	return r.newRow(x.pos, r.recordType(fields), columns), true
 }
 
 const lateralClause = "functions in FROM"

@@ -38,16 +38,16 @@ type resolver struct {
 	scanOrder    string // Plan.ScanOrder
 	oneRow       bool   // Plan.OneRow
 	indexAllowed bool   // the next column may stand for a full text index (checkIndexColumn)
-	// recordsAllowed: the next query may return records (resolve_record.go).
-	recordsAllowed bool
-	catalog        bool        // Plan.Catalog
-	local          bool        // Plan.Local
-	calls          bool        // Plan.Calls
-	acts           bool        // a function was called that does more than to return a result
-	settings       []Setting   // Plan.Settings
-	locking        bool        // a query has a locking clause
-	affinity       bool        // the result of a query is compared by SQLite's rules for values without a type
-	dropped        []*Relation // by this DROP or TRUNCATE
+	// records are the fields of the statement's records (recordType).
+	records  [][]pgtype.Field
+	catalog  bool        // Plan.Catalog
+	local    bool        // Plan.Local
+	calls    bool        // Plan.Calls
+	acts     bool        // a function was called that does more than to return a result
+	settings []Setting   // Plan.Settings
+	locking  bool        // a query has a locking clause
+	affinity bool        // the result of a query is compared by SQLite's rules for values without a type
+	dropped  []*Relation // by this DROP or TRUNCATE
 	// For SQL of the program itself (catalog.go):
 	own       int    // how deep it is nested
 	arguments []expr // of the inlined function
@@ -182,6 +182,7 @@ type rangeItem struct {
 	optional bool // an outer join may fill its columns with NULL
 	xmax     *rangeColumn
 	xmaxUsed bool
+	whole    *rangeColumn // of a function: its result, which the item's name stands for
 }
 
 type rangeColumn struct {
@@ -190,9 +191,8 @@ type rangeColumn struct {
 	notNull    bool
 	hidden     bool // left out of *
 	set        *setColumn
-	fields     []recordField // of a record
-	tableOID   uint32        // the column is tableoid
-	sql        string        // what the column stands for, if the table does not have it
+	tableOID   uint32 // the column is tableoid
+	sql        string // what the column stands for, if the table does not have it
 	attribute  int16
 }
 

@@ -77,6 +77,8 @@ func commonType(types []pgtype.Type) (t pgtype.Type, ok bool) {
 			t = pgtype.Type{Mod: -1}
 		case t.OID == u.OID:
 			t.Mod = -1
+		case t.OID == pgtype.Record && pgtype.IsRow(u.OID):
+			t = u
 		case u.OID == pgtype.Name && (t.OID == pgtype.Varchar || t.OID == pgtype.BPChar):
 			t = u
 		case pgtype.CastOf(u.OID, t.OID) >= implicit: // of strings, the first type remains
@@ -148,6 +150,9 @@ func (r *resolver) coerce(e expr, to pgtype.Type, c pgtype.CastContext) expr {
 	if !r.knowsType(n.pos, to) {
 		return e
 	}
+	if pgtype.HasRows(to.OID) || pgtype.HasRows(n.typ.OID) {
+		return r.coerceRow(e, to, c)
+	}
 	if n.typ.OID == pgtype.Unknown && r.isShownByName(to.OID) && !r.write {
 		return r.objectNamed(n.pos, e, to)
 	}
@@ -203,6 +208,9 @@ func (r *resolver) checked(to pgtype.Type, c pgtype.CastContext) bool {
 // castCall returns a call of pgfunc's q_cast_T or q_assign_T.
 func (r *resolver) castCall(e expr, from, to pgtype.Type, c pgtype.CastContext) expr {
 	pos := e.base().pos
+	if pgtype.HasRows(to.OID) {
+		return r.convertCall(e, to, c)
+	}
 	if t := r.schema.Types.Of(to.OID); t != nil {
 		return r.castToEnum(e, from, to, t, c)
 	}

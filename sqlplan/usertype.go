@@ -16,10 +16,22 @@ type UserType struct {
 	// Key is the name by which stored definitions refer to the type. Renaming the type does not change it.
 	Key    string
 	Name   string
-	Labels []EnumLabel // in their order
+	Kind   TypeKind       `json:",omitempty"`
+	Labels []EnumLabel    // of an enum, in their order
+	Fields []pgtype.Field `json:",omitempty"` // of a composite type
 
 	labels *pgtype.Labels
 }
+
+// TypeKind is the kind of a UserType. The numbers are stored.
+type TypeKind uint8
+
+// The kinds of types.
+const (
+	EnumType TypeKind = iota
+	CompositeType
+	DomainType
+)
 
 // EnumLabel is a label of an enum.
 type EnumLabel struct {
@@ -37,7 +49,15 @@ type UserTypes struct {
 }
 
 // OID returns pg_type.oid.
-func (t *UserType) OID() uint32 { return pgtype.EnumOID(t.Number) }
+func (t *UserType) OID() uint32 {
+	switch t.Kind {
+	case CompositeType:
+		return pgtype.CompositeOID(t.Number)
+	case DomainType:
+		return pgtype.DomainOID(t.Number)
+	}
+	return pgtype.EnumOID(t.Number)
+}
 
 // Enum returns the labels of an enum.
 func (t *UserType) Enum() *pgtype.Labels { return t.labels }
@@ -95,7 +115,7 @@ func (l *UserTypes) Of(oid uint32) *UserType {
 	if element := pgtype.ElementOf(oid); element != 0 {
 		oid = element
 	}
-	if !pgtype.IsEnum(oid) {
+	if !pgtype.IsUserDefined(oid) {
 		return nil
 	}
 	return l.find(func(t *UserType) bool { return t.OID() == oid })
@@ -182,7 +202,7 @@ func (l *UserTypes) Format(t pgtype.Type) string { return l.nameTypes(pgtype.For
 
 // typeColumn returns the name of a result column that is called like a type. That of a user-defined type is for columnName.
 func typeColumn(oid uint32) string {
-	if pgtype.IsEnum(oid) {
+	if pgtype.IsUserDefined(oid) {
 		return pgtype.Format(pgtype.Of(oid))
 	}
 	return pgtype.InternalName(oid)

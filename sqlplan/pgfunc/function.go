@@ -118,6 +118,7 @@ func init() {
 		documentFunctions,
 		arrayFunctions,
 		enumFunctions,
+		rowFunctions,
 		catalogFunctions,
 		sessionFunctions,
 		notifyFunctions,

@@ -37,6 +37,9 @@ func appendJSON(dst []byte, v value.Value, oid uint32, e *pgtype.Encoding) ([]by
 	case pgtype.JSON, pgtype.JSONB:
 		return pgtype.AppendText(dst, pgtype.Of(oid), v, e)
 	}
+	if pgtype.IsRow(oid) {
+		return appendRowJSON(dst, v, ",", e)
+	}
 	if pgtype.ElementOf(oid) != 0 {
 		return appendArrayJSON(dst, v, oid, e)
 	}

@@ -13,7 +13,7 @@ import (
 //	| dimensions | has NULLs | element | length, lower bound | length, element … |
 //	|   int32    |   int32   |   oid   |   2 × int32 each    |   int32 (-1: NULL) |
 //	+------------+-----------+---------+--------------------+------------------+
-func parseArrayBinary(t Type, b []byte) (value.Value, error) {
+func parseArrayBinary(t Type, b []byte, parse func(Type, []byte) (value.Value, error)) (value.Value, error) {
 	const headerBytes, dimensionBytes = 12, 8
 	element := t.element()
 	if len(b) < headerBytes {
@@ -42,24 +42,11 @@ func parseArrayBinary(t Type, b []byte) (value.Value, error) {
 		count *= d.Length
 	}
 	for range count {
-		if len(b) < 4 {
-			return value.Value{}, errBinary(t.OID)
-		}
-		size := int32(binary.BigEndian.Uint32(b))
-		b = b[4:]
-		if size == -1 {
-			a.Elements = append(a.Elements, value.Value{})
-			continue
-		}
-		if size < 0 || int(size) > len(b) {
-			return value.Value{}, errBinary(t.OID)
-		}
-		v, err := ParseBinary(element, b[:size:size])
+		v, rest, err := cutPartBinary(t.OID, b, func(b []byte) (value.Value, error) { return parse(element, b) })
 		if err != nil {
 			return v, err
 		}
-		a.Elements = append(a.Elements, v)
-		b = b[size:]
+		a.Elements, b = append(a.Elements, v), rest
 	}
 	if len(b) > 0 {
 		return value.Value{}, errBinary(t.OID)
@@ -94,16 +81,9 @@ func appendArrayBinary(dst []byte, t Type, v value.Value) ([]byte, error) {
 		dst = binary.BigEndian.AppendUint32(dst, uint32(d.Lower))
 	}
 	for _, v := range a.Elements {
-		if v.IsNull() {
-			dst = binary.BigEndian.AppendUint32(dst, 1<<32-1) // -1
-			continue
-		}
-		start := len(dst)
-		dst = append(dst, 0, 0, 0, 0)
-		if dst, err = AppendBinary(dst, element, v); err != nil {
+		if dst, err = appendPartBinary(dst, element, v); err != nil {
 			return dst, err
 		}
-		binary.BigEndian.PutUint32(dst[start:], uint32(len(dst)-start-4))
 	}
 	return dst, nil
 }

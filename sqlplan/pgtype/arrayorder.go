@@ -32,14 +32,18 @@ func (a Array) AppendOrder(dst []byte, element uint32) ([]byte, error) {
 			return dst, err
 		}
 	}
-	dst = append(dst, end, byte(len(a.Dimensions)))
+	return a.appendBoundsOrder(append(dst, end)), nil
+}
+
+func (a Array) appendBoundsOrder(dst []byte) []byte {
+	dst = append(dst, byte(len(a.Dimensions)))
 	for _, d := range a.Dimensions {
 		dst = binary.BigEndian.AppendUint32(dst, uint32(d.Length))
 	}
 	for _, d := range a.Dimensions {
 		dst = binary.BigEndian.AppendUint32(dst, uint32(d.Lower)^1<<31)
 	}
-	return dst, nil
+	return dst
 }
 
 // appendOrder appends a key of a value, none of which begins with another one.
@@ -53,8 +57,8 @@ func appendOrder(dst []byte, oid uint32, v value.Value) ([]byte, error) {
 	switch oid {
 	case JSON:
 		return dst, errcode.Newf(errcode.UndefinedFunction, "could not identify a comparison function for type json")
-	case JSONB, Record:
-		return dst, errcode.Newf(errcode.FeatureNotSupported, "comparing arrays of %s is not supported", typeName(oid))
+	case JSONB:
+		return appendJSONBOrder(dst, v.Bytes())
 	case Float4, Float8:
 		bits := math.Float64bits(v.Float() + 0) // -0 equals 0
 		if bits>>63 != 0 {

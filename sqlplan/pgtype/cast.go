@@ -53,6 +53,8 @@ func CastOf(from, to uint32) CastContext {
 	switch {
 	case from == to, from == 0, to == 0, from == Unknown, IsString(from) && IsString(to):
 		return ImplicitCast
+	case IsRow(from) && to == Record, from == Record && IsRow(to):
+		return ImplicitCast
 	case IsString(to):
 		return AssignmentCast // through the text format
 	case IsString(from):
@@ -81,7 +83,7 @@ func Cast(v value.Value, from, to Type, e *Encoding, explicit bool) (value.Value
 	if ElementOf(from.OID) != 0 {
 		return castArray(v, from, to, e, explicit)
 	}
-	if out, done, err := castDefined(v, from, to, explicit); done {
+	if out, done, err := castDefined(v, from, to, e, explicit); done {
 		return out, err
 	}
 	if IsString(from.OID) {

@@ -47,12 +47,12 @@ var defaultEncoding = Encoding{Location: time.UTC, ExtraFloatDigits: 1}
 func ParseText(t Type, b []byte, e *Encoding) (value.Value, error) {
 	t.OID = StoredAs(t.OID)
 	if d := Defined(t.OID); d != nil {
-		return d.Parse(t, b)
+		return d.parse(t, b, e)
 	}
 	switch t.OID {
 	case Int4, Int8, Int2:
 		return parseInt(t.OID, b)
-	case Text, Varchar, BPChar, Name, Char, Unknown, Record:
+	case Text, Varchar, BPChar, Name, Char, Unknown:
 		return parseString(t, b, false)
 	case Bool:
 		return parseBool(b)
@@ -135,7 +135,7 @@ func ParseBinary(t Type, b []byte) (value.Value, error) {
 		return parseTimeBinary(t, b)
 	}
 	if ElementOf(t.OID) != 0 {
-		return parseArrayBinary(t, b)
+		return parseArrayBinary(t, b, ParseBinary)
 	}
 	return value.Value{}, errNoInput(t.OID)
 }
@@ -158,7 +158,7 @@ func AppendText(dst []byte, t Type, v value.Value, e *Encoding) ([]byte, error) 
 	}
 	t.OID = StoredAs(t.OID)
 	if d := Defined(t.OID); d != nil && v.Kind() == value.Text {
-		return d.appendText(dst, v.Bytes(), t), nil
+		return d.appendText(dst, v.Bytes(), t, e)
 	}
 	switch t.OID {
 	case Text, Varchar, Name, Char, Unknown, JSON, JSONB, Record, Any, 0:
@@ -211,7 +211,7 @@ func AppendBinary(dst []byte, t Type, v value.Value) ([]byte, error) {
 	}
 	t.OID = StoredAs(t.OID)
 	if d := Defined(t.OID); d != nil && v.Kind() == value.Text {
-		return d.appendBinary(dst, v.Bytes(), t), nil
+		return d.appendBinary(dst, v.Bytes(), t)
 	}
 	switch t.OID {
 	case Text, Varchar, Name, Unknown, JSON, Record, Any, 0:

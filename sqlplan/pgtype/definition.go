@@ -24,6 +24,10 @@ type Definition struct {
 	// ParseBinary and Binary convert the binary format. If they are nil, that is the text format.
 	ParseBinary func(t Type, b []byte) (value.Value, error)
 	Binary      func(dst, stored []byte) []byte
+	// Input, Output and OutputBinary replace Parse, Text and Binary for types that are made of others, whose formats depend on settings.
+	Input        func(text []byte, e *Encoding) (value.Value, error)
+	Output       func(dst, stored []byte, e *Encoding) ([]byte, error)
+	OutputBinary func(dst, stored []byte) ([]byte, error)
 
 	// Key appends a key of a stored value, by whose bytes values are ordered. No key begins with another one. If Key is nil, the stored
 	// form is the key.
@@ -86,10 +90,13 @@ func init() {
 // Definitions returns all types that are registered. The caller must not change them.
 func Definitions() []*Definition { return definitions }
 
-// Defined returns the definition of a type, nil for the types that have none yet. All enums have the same.
+// Defined returns the definition of a type, nil for the types that have none yet. All enums have the same, and so do all rows.
 func Defined(oid uint32) *Definition {
 	if IsEnum(oid) {
 		return &enumDefinition
+	}
+	if IsRow(oid) {
+		return &rowDefinition
 	}
 	return defined[oid]
 }
@@ -97,11 +104,11 @@ func Defined(oid uint32) *Definition {
 // IsStoredAsText reports whether the stored form of a type with a definition is the text to which its values are cast.
 func IsStoredAsText(oid uint32) bool {
 	d := Defined(oid)
-	return d != nil && d.Text == nil && definedCast[[2]uint32{oid, Text}] == nil
+	return d != nil && d.Text == nil && d.Output == nil && definedCast[[2]uint32{oid, Text}] == nil
 }
 
 // castDefined casts a value if one of the types has a definition.
-func castDefined(v value.Value, from, to Type, explicit bool) (out value.Value, done bool, err error) {
+func castDefined(v value.Value, from, to Type, e *Encoding, explicit bool) (out value.Value, done bool, err error) {
 	a, b := Defined(from.OID), Defined(to.OID)
 	if a == nil && b == nil {
 		return v, false, nil
@@ -114,9 +121,12 @@ func castDefined(v value.Value, from, to Type, explicit bool) (out value.Value, 
 	case from.OID == to.OID:
 		v, err = b.Parse(to, v.Bytes())
 	case IsString(to.OID):
-		v, err = parseString(to, a.appendText(nil, v.Bytes(), from), explicit)
+		var text []byte
+		if text, err = a.appendText(nil, v.Bytes(), from, e.inCasts()); err == nil {
+			v, err = parseString(to, text, explicit)
+		}
 	case IsString(from.OID):
-		v, err = b.Parse(to, castText(nil, from, v))
+		v, err = b.parse(to, castText(nil, from, v), e)
 	default:
 		err = errCast(from, to)
 	}
@@ -132,18 +142,31 @@ func (d *Definition) Compare(a, b []byte) int {
 	return bytes.Compare(d.Key(x[:0], a), d.Key(y[:0], b))
 }
 
-func (d *Definition) appendText(dst, stored []byte, t Type) []byte {
-	if d.Text != nil {
-		return d.Text(dst, stored, t)
+func (d *Definition) parse(t Type, text []byte, e *Encoding) (value.Value, error) {
+	if d.Input != nil {
+		return d.Input(text, e)
 	}
-	return append(dst, stored...)
+	return d.Parse(t, text)
 }
 
-func (d *Definition) appendBinary(dst, stored []byte, t Type) []byte {
-	if d.Binary != nil {
-		return d.Binary(dst, stored)
+func (d *Definition) appendText(dst, stored []byte, t Type, e *Encoding) ([]byte, error) {
+	switch {
+	case d.Output != nil:
+		return d.Output(dst, stored, e)
+	case d.Text != nil:
+		return d.Text(dst, stored, t), nil
 	}
-	return d.appendText(dst, stored, t)
+	return append(dst, stored...), nil
+}
+
+func (d *Definition) appendBinary(dst, stored []byte, t Type) ([]byte, error) {
+	switch {
+	case d.OutputBinary != nil:
+		return d.OutputBinary(dst, stored)
+	case d.Binary != nil:
+		return d.Binary(dst, stored), nil
+	}
+	return d.appendText(dst, stored, t, nil)
 }
 
 func (d *Definition) parseBinary(t Type, b []byte) (value.Value, error) {

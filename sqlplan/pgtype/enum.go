@@ -18,12 +18,10 @@ const (
 	userTypeKinds = 4
 )
 
-// The kinds of user-defined types.
+// The kinds of user-defined types. The next number is that of their arrays.
 const (
-	enumKind = iota
-	enumArrayKind
-	domainKind
-	domainArrayKind
+	enumKind   = 0
+	domainKind = 2
 )
 
 // EnumOID returns the object id of the enum with a number.
@@ -42,9 +40,12 @@ func IsEnum(oid uint32) bool { return isUserType(oid, enumKind) }
 // IsDomain reports whether a type is a domain.
 func IsDomain(oid uint32) bool { return isUserType(oid, domainKind) }
 
+// IsUserDefined reports whether only the schema knows a type, or the elements of an array type.
+func IsUserDefined(oid uint32) bool { return oid >= firstComposite && oid < afterUserType }
+
 // userArrayOf returns the type of arrays of a user-defined type, or 0.
 func userArrayOf(oid uint32) uint32 {
-	if IsEnum(oid) || IsDomain(oid) {
+	if IsUserDefined(oid) && oid%2 == 0 {
 		return oid + 1
 	}
 	return 0
@@ -52,7 +53,7 @@ func userArrayOf(oid uint32) uint32 {
 
 // userElementOf is the inverse of userArrayOf.
 func userElementOf(oid uint32) uint32 {
-	if isUserType(oid, enumArrayKind) || isUserType(oid, domainArrayKind) {
+	if IsUserDefined(oid) && oid%2 == 1 {
 		return oid - 1
 	}
 	return 0

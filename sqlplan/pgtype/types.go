@@ -165,7 +165,7 @@ func FormatName(oid uint32) string {
 func Format(t Type) string {
 	info := byOID[t.OID]
 	if info == nil {
-		if IsEnum(t.OID) || IsDomain(t.OID) {
+		if userArrayOf(t.OID) != 0 {
 			return markedType(t.OID)
 		}
 		if element := ElementOf(t.OID); element != 0 {
@@ -219,6 +219,9 @@ const ScaleOnly = 1000
 
 // Shown returns the type as clients see it.
 func (t Type) Shown() Type {
+	if t.Mod >= 0 && HasRows(t.OID) { // the planner's number for the fields
+		return Of(t.OID)
+	}
 	if p, _, ok := t.Precision(); ok && t.OID == Numeric && p == ScaleOnly {
 		return Of(Numeric)
 	}
