@@ -124,14 +124,12 @@ func appendError(dst []byte, severity string, e *errcode.Error) []byte {
 		Hint:                e.Hint,
 		Position:            int32(e.Position),
 		Where:               e.Context,
+		SchemaName:          e.Schema,
 		TableName:           e.Table,
 		ColumnName:          e.Column,
 		ConstraintName:      e.Constraint,
 		DataTypeName:        e.DataType,
 		Routine:             e.Routine,
-	}
-	if e.Table != "" || e.DataType != "" {
-		response.SchemaName = "public"
 	}
 	if severity == severityWarning || severity == severityNotice {
 		notice := pgproto3.NoticeResponse(response)

@@ -92,7 +92,7 @@ func (s *session) prepare(query string, types []uint32) (*prepared, error) {
 		}
 		params = query.Params
 	}
-	return &prepared{text: text, types: oids(params), params: params, plan: plan, schema: schema, timeZone: s.env.timeZone, style: s.env.encoding.Style}, nil
+	return &prepared{text: text, types: oids(params), params: params, plan: plan, schema: schema, path: s.env.path, timeZone: s.env.timeZone, style: s.env.encoding.Style}, nil
 }
 
 func (s *session) checkNewStatement(name string) error {

@@ -26,10 +26,11 @@ type prepared struct {
 	types    []uint32
 	params   []pgtype.Type // likewise
 	plan     *sqlplan.Plan
-	schema   *sqlplan.Schema // for which plan is valid
-	timeZone string          // likewise
-	style    pgtime.Style    // likewise
-	bytes    int             // included in session.memory
+	schema   *sqlplan.Schema    // for which plan is valid
+	timeZone string             // likewise
+	path     sqlplan.SearchPath // likewise
+	style    pgtime.Style       // likewise
+	bytes    int                // included in session.memory
 }
 
 // portal is a statement with its parameters. In the simple protocol too, each statement has one.
@@ -96,7 +97,7 @@ func (p *portal) consistency() Consistency {
 
 // plan plans a statement with a schema and the session's settings.
 func (s *session) plan(schema *sqlplan.Schema, text string, types []uint32) (*sqlplan.Plan, error) {
-	options := sqlplan.Options{ParamTypes: types, TimeZone: s.env.timeZone, Style: s.env.encoding.Style}
+	options := s.env.options(types)
 	var plan *sqlplan.Plan
 	var err error
 	if schema == s.tx.base || s.own != nil && schema == s.server.Backend.Schema() {
@@ -194,7 +195,7 @@ func (s *session) planText(text string, types []uint32) (string, *sqlplan.Plan, 
 	}
 	if len(x.Args) > 0 {
 		// By themselves the arguments have no columns. In the statement they would get its own.
-		options := sqlplan.Options{ParamTypes: types, TimeZone: s.env.timeZone, Style: s.env.encoding.Style}
+		options := s.env.options(types)
 		values, err := schema.Plan("SELECT "+strings.Join(x.Args, ", "), options)
 		if err != nil {
 			return "", nil, nil, movePosition(err, -1)
@@ -231,7 +232,8 @@ func isUnresolved(err error) bool {
 		return false
 	}
 	switch e.Code {
-	case errcode.UndefinedTable, errcode.UndefinedColumn, errcode.UndefinedFunction, errcode.UndefinedObject:
+	case errcode.UndefinedTable, errcode.UndefinedColumn, errcode.UndefinedFunction, errcode.UndefinedObject,
+		errcode.InvalidSchemaName, errcode.InvalidCatalogName, errcode.DuplicateSchema, errcode.DuplicateDatabase:
 		return true
 	}
 	return false
@@ -239,7 +241,7 @@ func isUnresolved(err error) bool {
 
 // planPortal plans a queued portal again.
 func (s *session) planPortal(p *portal, schema *sqlplan.Schema) error {
-	options := sqlplan.Options{ParamTypes: p.types, TimeZone: p.env.timeZone, Style: p.env.encoding.Style}
+	options := p.env.options(p.types)
 	plan, err := schema.Plan(p.text, options)
 	if err != nil {
 		return err
@@ -265,13 +267,13 @@ func sameResult(a, b []sqlplan.ResultColumn) bool {
 	})
 }
 
-// refresh plans a prepared statement again if the schema or the time zone has changed.
+// refresh plans a prepared statement again if the schema, the search path or the time zone has changed.
 func (s *session) refresh(st *prepared) error {
 	if err := s.checkFailed(st.plan); err != nil {
 		return err
 	}
 	schema := s.schema()
-	if st.schema == schema && st.style == s.env.encoding.Style && (st.timeZone == s.env.timeZone || !st.plan.UsesTimeZone) {
+	if st.schema == schema && st.path == s.env.path && st.style == s.env.encoding.Style && (st.timeZone == s.env.timeZone || !st.plan.UsesTimeZone) {
 		return nil
 	}
 	plan, schema, err := s.planStatement(st.text, st.types)
@@ -281,6 +283,7 @@ func (s *session) refresh(st *prepared) error {
 	if !sameResult(st.plan.Columns, plan.Columns) || len(plan.Params) != len(st.plan.Params) {
 		return errResultChanged()
 	}
+	st.path = s.env.path
 	st.plan, st.schema, st.timeZone, st.style = plan, schema, s.env.timeZone, s.env.encoding.Style
 	return nil
 }
@@ -318,11 +321,6 @@ func (s *session) sessionValue(v sqlplan.SessionValue, env *environment) value.V
 		return value.Int(int64(s.pid))
 	case sqlplan.InRecovery:
 		return value.Bool(s.server.Backend.InRecovery())
-	case sqlplan.SearchPath:
-		return value.String(env.searchPath)
-	case sqlplan.PublicVisible:
-		path, _ := s.setting("search_path")
-		return value.Bool(slices.ContainsFunc(strings.Split(path, ","), func(name string) bool { return strings.Trim(name, ` "`) == "public" }))
 	case sqlplan.Activity:
 		return s.server.activities()
 	case sqlplan.Locks:

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/sqlplan"
 )
 
-// Database is the name of a server's only database.
-const Database = "quorate"
+// Database is the name of the database that every cluster has.
+const Database = sqlplan.FirstDatabase
 
 // disconnectTimeout is how long a client has to receive the last message before it is disconnected.
 const disconnectTimeout = time.Second

@@ -392,7 +392,7 @@ func (s *session) fail(err error) {
 	if s.isClosing() && e == s.endReason() {
 		return // sendFatal will send it
 	}
-	s.out = appendError(s.out, severityError, e)
+	s.out = appendError(s.out, severityError, s.readable(e))
 	s.skipping = true
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/errcode"
+	"github.com/quorate/quorate/sqlplan"
 	"github.com/quorate/quorate/sqlplan/pgtime"
 	"github.com/quorate/quorate/sqlplan/pgtype"
 )
@@ -62,7 +63,7 @@ var settingTable = []setting{
 	{"quote_all_identifiers", "off", boolean, "Has no effect."},
 	{"role", "none", oneOf("none"), "Sets the current role."},
 	{"row_security", "on", boolean, "Has no effect: there are no policies."},
-	{"search_path", `"$user", public`, anyText, "Has no effect: there is one schema, public."},
+	{"search_path", sqlplan.DefaultSearchPath, anyText, "The schemas in which names without one are looked up."},
 	{"server_encoding", "UTF8", nil, "Shows the server's character set encoding."},
 	{"server_version", "", nil, "Shows the server version."},
 	{"server_version_num", "150000", nil, "Shows the server version as an integer."},
@@ -95,6 +96,7 @@ var settingByName = func() map[string]*setting {
 type settings struct {
 	startup map[string]string
 	session map[string]string
+	path    sqlplan.SearchPath // the database and the user
 }
 
 func newSettings() *settings {
@@ -224,7 +226,7 @@ func cannotChange(def *setting) *errcode.Error {
 type environment struct {
 	timeZone         string
 	applicationName  string
-	searchPath       string
+	path             sqlplan.SearchPath
 	encoding         pgtype.Encoding
 	consistency      Consistency
 	readOnly         bool
@@ -244,7 +246,7 @@ func (s *settings) environment() *environment {
 	env := &environment{
 		timeZone:         value("TimeZone"),
 		applicationName:  value("application_name"),
-		searchPath:       value("search_path"),
+		path:             s.path.With(value("search_path")),
 		readOnly:         s.readOnly(),
 		statementTimeout: durationOf(value("statement_timeout")),
 		idleTimeout:      durationOf(value("idle_session_timeout")),
@@ -262,6 +264,11 @@ func (s *settings) environment() *environment {
 	// SET has checked both values.
 	env.encoding.Location, _ = pgtype.LoadLocation(env.timeZone)
 	return env
+}
+
+// options returns what plans depend on.
+func (e *environment) options(types []uint32) sqlplan.Options {
+	return sqlplan.Options{ParamTypes: types, TimeZone: e.timeZone, Style: e.encoding.Style, Path: e.path}
 }
 
 // readOnly reports whether statements that write are refused.

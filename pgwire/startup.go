@@ -194,9 +194,8 @@ func (s *Server) newSession(conn net.Conn, packet *startupPacket) (*session, err
 	if database == "" {
 		database = user // as in PostgreSQL
 	}
-	if database != Database {
-		err := errcode.Newf(errcode.InvalidCatalogName, "database %q does not exist", database)
-		return nil, &fatalError{err.WithHint("The only database of a Quorate server is %q.", Database)}
+	if err := s.enterDatabase(settings, database, user); err != nil {
+		return nil, &fatalError{err}
 	}
 	if err := settings.applyOptions(options); err != nil {
 		return nil, &fatalError{err}

@@ -26,7 +26,7 @@ func BenchmarkCatalog(b *testing.B) {
 	}
 	defer f.readers.put(r)
 	for b.Loop() {
-		if _, err := f.catalogs.of(f.published.Load(), r); err != nil {
+		if _, err := f.catalogs.of(f.published.Load(), sqlplan.FirstDatabaseOID, r); err != nil {
 			b.Fatal(err)
 		}
 		b.StopTimer()

@@ -18,6 +18,7 @@
 //	_quorate_objects  the ids of tables, views, indexes and triggers (objectids.go)
 //	_quorate_comments what COMMENT ON says about them
 //	_quorate_sequences the sequences (package sequences)
+//	_quorate_namespaces databases and schemas (namespaces.go)
 //	_quorate_user_types the types of CREATE TYPE (usertypes.go)
 //	_quorate_changes  the last entry that has changed each table (lastchanges.go)
 //	_quorate_outcomes which transactions were committed, for clients that ask (outcomes.go)

@@ -24,6 +24,7 @@ type reader struct {
 	file          *pool                              // of a long view or a transaction: the pool on the same database file
 	workspace     *workspace                         // whose connection this is; nil: another one
 	catalog       *publishedSchema                   // whose catalogues are attached as pg_catalog; nil: none are
+	database      uint32                             // that they describe
 	ctx           context.Context                    // of the read view that uses the reader
 	session       pgfunc.Session                     // that the running query can call, or nil
 	waiting       atomic.Pointer[context.CancelFunc] // ends a call of the session, while there is one
@@ -209,7 +210,7 @@ func (v *ReadView) Query(b sqlplan.Bound) (*Rows, error) {
 		return nil, errTooOld(v.fsm.options.ReaderAgeBytes)
 	}
 	if b.Plan.Catalog {
-		if err := v.attachCatalog(); err != nil {
+		if err := v.attachCatalog(b.Plan.Database); err != nil {
 			return nil, v.explain(nil, err)
 		}
 	}

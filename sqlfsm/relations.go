@@ -26,7 +26,7 @@ func (c *connection) readSchema() (*sqlplan.Schema, error) {
 // changed, or depend on such. retyped are the relations whose column types were changed, by folded name.
 func (c *connection) describeSchema(before *publishedSchema, table *schemaTable, retyped map[string]bool) (*sqlplan.Schema, error) {
 	next := before.schema.Clone()
-	next.Types = table.types
+	next.Types, next.Namespaces = table.types, table.namespaces
 	gone, made := difference(before.table.objects, table.objects)
 	gone, made = slices.DeleteFunc(gone, (*object).isTrigger), slices.DeleteFunc(made, (*object).isTrigger)
 	stale := make(map[string]bool, len(retyped)) // the relations to read

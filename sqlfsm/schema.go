@@ -81,6 +81,11 @@ func (x *executor) changeTypes(s *statement) error {
 				return err
 			}
 			continue
+		case sqlplan.DefineNamespace:
+			if err := x.changeNamespace(&s.types[i]); err != nil {
+				return err
+			}
+			continue
 		case sqlplan.DefineType, sqlplan.DropType:
 			if err := x.changeUserType(&s.types[i]); err != nil {
 				return err

@@ -12,13 +12,14 @@ import (
 // schemaTable is a copy of sqlite_schema, with what is derived from it. It is immutable: DDL creates a new one, which
 // shares the unchanged objects.
 type schemaTable struct {
-	objects  []*object // ordered by rowid, which is the order of their creation
-	views    *views
-	fullText map[string]bool // the full text indexes, by lower-case name
-	analyzed bool            // there may be statistics
-	nextID   int64           // the id of the next object; 0 below feature.ClockReset
-	types    *sqlplan.UserTypes
-	reserved int // number of objects with reserved names
+	objects    []*object // ordered by rowid, which is the order of their creation
+	views      *views
+	fullText   map[string]bool // the full text indexes, by lower-case name
+	analyzed   bool            // there may be statistics
+	nextID     int64           // the id of the next object; 0 below feature.ClockReset
+	types      *sqlplan.UserTypes
+	namespaces *sqlplan.Namespaces
+	reserved   int // number of objects with reserved names
 }
 
 // statisticsPrefix begins the names of the tables of ANALYZE.

@@ -183,7 +183,7 @@ func (t *Transaction) parts() iter.Seq[*transactionPart] {
 func (t *Transaction) Query(b sqlplan.Bound) (*Rows, error) {
 	t.reader.mu.Lock()
 	err := t.ready(b.Plan)
-	if err == nil && b.Plan.Catalog && t.reader.catalog != nil && t.reader.catalog != t.shown {
+	if err == nil && b.Plan.Catalog && t.reader.catalog != nil && (t.reader.catalog != t.shown || t.reader.database != b.Plan.Database) {
 		// SQLite cannot detach what the open transaction has read.
 		t.w.undo()
 		err = errors.Join(t.reader.detachCatalog(), t.remake(false))

@@ -14,6 +14,9 @@ var alterPasses = map[string]int{"DROP CONSTRAINT": 1, "DROP DEFAULT": 1, "DROP 
 // alter plans ALTER TABLE. SQLite can rename tables and columns, and add or drop simple columns (alterTable). For everything else
 // the table gets a new declaration or is rebuilt (tableChange). Consecutive actions of this kind are one change.
 func (r *resolver) alter(s *alterTable) *Plan {
+	if r.locate(s.target); !s.ifExists && !r.checkSchema(s.target) {
+		return &Plan{}
+	}
 	if plan := r.withoutEffect(s); plan != nil {
 		return plan
 	}
@@ -46,7 +49,7 @@ func (r *resolver) alter(s *alterTable) *Plan {
 		one := *s
 		one.actions = actions[i : i+1]
 		rel := r.schema.find(s.target.name)
-		if rel == nil || rel.Kind != Table || systemName(rel.Name) || s.target.schema != "" && s.target.schema != "public" {
+		if rel == nil || rel.Kind != Table || systemName(rel.Name) {
 			return r.alterTable(&one) // says what is wrong
 		}
 		r.stored = "a table's definition"
@@ -242,12 +245,12 @@ func (r *resolver) withoutEffect(s *alterTable) *Plan {
 // alterIndex plans ALTER INDEX. The index of a constraint is renamed with it.
 func (r *resolver) alterIndex(s *alterIndex) *Plan {
 	t := s.target
-	rel := r.schema.find(t.name)
+	rel := r.locate(t)
 	table, key := r.schema.keyOf(t.name)
 	switch {
 	case rel == nil && table == nil && s.ifExists:
 		return nothingToDo("ALTER INDEX", "relation", t.name, "does not exist")
-	case rel == nil && table == nil, t.schema != "" && t.schema != "public":
+	case rel == nil && table == nil:
 		r.fail(t.pos, errcode.UndefinedTable, "relation \"%s\" does not exist", t.name)
 	case rel != nil && rel.Kind != Index:
 		r.fail(t.pos, errcode.WrongObjectType, "\"%s\" is not an index", rel.Name)
@@ -258,6 +261,7 @@ func (r *resolver) alterIndex(s *alterIndex) *Plan {
 		plan.Tag = "ALTER INDEX"
 		return &plan
 	default:
+		s.to.name = beside(rel.Name, s.to.name)
 		r.newName(&tableRef{pos: s.to.pos, name: s.to.name}, false)
 	}
 	if r.err != nil || !r.allKnow(t.pos, "ALTER INDEX") {

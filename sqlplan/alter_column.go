@@ -2,9 +2,9 @@ package sqlplan
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/quorate/quorate/internal/errcode"
+	"github.com/quorate/quorate/sqlplan/pgfunc"
 	"github.com/quorate/quorate/sqlplan/pgtype"
 )
 
@@ -194,8 +194,8 @@ func (c *tableChange) retype(a *alterAction, col *Column, d *declaredColumn) {
 }
 
 func (r *resolver) parseExpression(text string) (expr, error) {
-	p := newParser(strings.ReplaceAll(text, SchemaMark, ""))
-	p.types = r.schema.Types
+	p := newParser(pgfunc.Qualify(text, r.schema.qualifiers(nil)))
+	p.types, p.path = r.schema.Types, r.schema.path
 	x := p.expr()
 	p.end()
 	if p.err != nil {

@@ -20,8 +20,8 @@ func (c *tableChange) freeName(want string) string {
 
 // taken reports whether a relation or the index of a key has the name. Those of keys that the change has dropped are free.
 func (c *tableChange) taken(name string) bool {
-	table, _ := c.r.schema.keyOf(name)
-	return c.r.schema.taken(name) && (table == nil || !sameName(table.Name, c.rel.Name) || c.freeName(name) != name)
+	table, _ := c.r.schema.keyOf(beside(c.rel.Name, name))
+	return c.r.schema.taken(beside(c.rel.Name, name)) && (table == nil || !sameName(table.Name, c.rel.Name) || c.freeName(name) != name)
 }
 
 // addConstraint applies ADD CONSTRAINT.
@@ -137,7 +137,7 @@ func (c *tableChange) mustRefer(x *constraint) {
 // takeIndex replaces an index by a constraint (USING INDEX).
 func (c *tableChange) takeIndex(a *alterAction) bool {
 	r := c.r
-	index := r.schema.find(a.index.name)
+	index := r.schema.find(beside(c.rel.Name, a.index.name))
 	if index == nil || index.Kind != Index || !sameName(index.Table, c.rel.Name) {
 		r.fail(a.index.pos, errcode.UndefinedObject, "index \"%s\" does not exist", a.index.name)
 		return false
@@ -152,8 +152,8 @@ func (c *tableChange) takeIndex(a *alterAction) bool {
 		a.constraint.columns = append(a.constraint.columns, nameAt{a.index.pos, k.Column})
 	}
 	if a.constraint.name == "" {
-		a.constraint.name = index.Name
-	} else if !sameName(a.constraint.name, index.Name) {
+		a.constraint.name = BareName(index.Name)
+	} else if !sameName(a.constraint.name, BareName(index.Name)) {
 		c.warnings = append(c.warnings, `ALTER TABLE / ADD CONSTRAINT USING INDEX will rename index "`+index.Name+`" to "`+a.constraint.name+`"`)
 	}
 	dropped := r.dropAll(&drop{kind: "INDEX", names: []*tableRef{{pos: a.index.pos, name: index.Name}}})

@@ -32,14 +32,15 @@ type (
 	columnRef struct {
 		node
 		table, column string
+		schema        string // before the table, or ""
 		from          *rangeItem
 		col           *rangeColumn
 	}
 	// star is *, t.* or (x).*.
 	star struct {
 		node
-		of    expr // x
-		table string
+		of            expr // x
+		schema, table string
 	}
 	unary struct {
 		node
@@ -148,6 +149,7 @@ type (
 	// call is a function call, or special syntax such as EXTRACT and COALESCE.
 	call struct {
 		node
+		schema   string // before the name, or ""
 		name     string
 		args     []expr
 		star     bool // count(*)
@@ -352,6 +354,7 @@ type (
 		pos     int
 		schema  string
 		name    string
+		written bool // name is not the stored one yet (resolver.locate)
 		alias   string
 		columns []string // in t AS a (x, y)
 		item    *rangeItem

@@ -103,11 +103,15 @@ func (c *Cache) remove(e *list.Element) {
 	c.bytes -= entry.bytes
 }
 
-// appendKey appends the key of a plan: time zone and parameter types, each after its length, then the styles of dates and
+// appendKey appends the key of a plan: time zone, path and parameter types, each after its length, then the styles of dates and
 // intervals and the text.
 func appendKey(dst []byte, text string, o Options) []byte {
 	dst = encoding.AppendUvarint(dst, uint64(len(o.TimeZone)))
 	dst = append(dst, o.TimeZone...)
+	dst = encoding.BigEndian.AppendUint32(dst, o.Path.Database)
+	for _, part := range [...]string{o.Path.Setting(), o.Path.User, o.Path.Temp} {
+		dst = append(encoding.AppendUvarint(dst, uint64(len(part))), part...)
+	}
 	dst = encoding.AppendUvarint(dst, uint64(len(o.ParamTypes)))
 	for _, t := range o.ParamTypes {
 		dst = encoding.BigEndian.AppendUint32(dst, t)

@@ -11,9 +11,6 @@ import (
 	"github.com/quorate/quorate/sqlplan/pgtype"
 )
 
-// databaseName is the name of the only database.
-const databaseName = "quorate"
-
 // catalogRelation is a relation of pg_catalog or information_schema for the planner.
 type catalogRelation struct {
 	*pgcatalog.Relation
@@ -42,6 +39,9 @@ func (r *resolver) catalogRef(x *tableRef, sc *scope) fromItem {
 	schema := x.schema
 	if schema == "" {
 		schema = "pg_catalog"
+		if !strings.HasPrefix(x.name, "pg_") && r.schema.path.lists("information_schema") {
+			schema = "information_schema"
+		}
 	}
 	c := catalogRelations()[[2]string{schema, x.name}]
 	if c == nil {

@@ -21,11 +21,11 @@ func TestCatalogIsLocal(t *testing.T) {
 // TestOwnNamesDoNotHide: the SQL of a function of pgcatalog is inserted beside the user's tables, whose names may be those
 // that it uses itself.
 func TestOwnNamesDoNotHide(t *testing.T) {
-	plan, err := emptySchema().Plan("SELECT pg_table_is_visible(c.oid) FROM pg_class c", Options{})
+	plan, err := emptySchema().Plan("SELECT pg_collation_is_visible(c.oid) FROM pg_class c", Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := `SELECT (SELECT ("c 1".relnamespace = 11) OR (("c 1".relnamespace = 2200) AND ?1) FROM pg_catalog.pg_class AS "c 1" ` +
+	want := `SELECT (SELECT 1 FROM pg_catalog.pg_collation AS "c 1" ` +
 		`WHERE "c 1"."oid" = c."oid") FROM pg_catalog.pg_class AS c`
 	if plan.SQL != want {
 		t.Errorf("the plan is %s\nwant        %s", plan.SQL, want)

@@ -38,7 +38,7 @@ func (p *parser) comment() statement {
 			p.stop(p.fail(names[0].pos, errcode.SyntaxError, "column name must be qualified"))
 			break
 		}
-		s.relation, s.part = &tableRef{pos: names[0].pos, name: names[n-2].name}, names[n-1]
+		s.relation, s.part = &tableRef{pos: names[0].pos, name: names[n-2].name, written: true}, names[n-1]
 		if n == 3 {
 			s.relation.schema = names[0].name
 		}
@@ -81,7 +81,7 @@ func (r *resolver) comment(s *comment) *Plan {
 			change.Op, change.Column = CommentOnType, t.Key
 		}
 	} else if s.relation == nil {
-		change.Op, change.Column = r.describedWhole(s), s.part.name
+		change.Op, change.Column = r.describedWhole(s)
 	} else if s.kind == "INDEX" {
 		change.Op, change.Relation, change.Column = r.describedIndex(s.relation)
 	} else if rel := r.relation(s.relation); rel != nil {
@@ -103,22 +103,16 @@ func (r *resolver) comment(s *comment) *Plan {
 // noDefinition is DDL without effect: nothing can have this name.
 const noDefinition = `DROP VIEW IF EXISTS "_quorate_comment"`
 
-// describedWhole checks the name of a schema or database.
-func (r *resolver) describedWhole(s *comment) TypeOp {
-	name := s.part.name
-	switch {
-	case s.kind == "DATABASE" && name == databaseName:
-		return CommentOnDatabase
-	case s.kind == "DATABASE":
-		r.fail(s.part.pos, errcode.InvalidCatalogName, "database \"%s\" does not exist", name)
-	case name == "public":
-		return CommentOnSchema
-	case name == "pg_catalog", name == "information_schema":
-		r.fail(s.part.pos, errcode.InsufficientPrivilege, "must be owner of schema %s", name)
-	default:
-		r.fail(s.part.pos, errcode.InvalidSchemaName, "schema \"%s\" does not exist", name)
+// describedWhole finds a schema or database.
+func (r *resolver) describedWhole(s *comment) (op TypeOp, key string) {
+	op, find := CommentOnSchema, r.userSchema
+	if s.kind == "DATABASE" {
+		op, find = CommentOnDatabase, r.database
 	}
-	return 0
+	if n := find(s.part); n != nil {
+		key = n.Key
+	}
+	return op, key
 }
 
 // described finds what is described of a table or view.
@@ -137,7 +131,7 @@ func (r *resolver) described(s *comment, rel *Relation) (op TypeOp, name string)
 		}
 		r.fail(s.part.pos, errcode.UndefinedObject, "constraint \"%s\" for table \"%s\" does not exist", s.part.name, rel.Name)
 	case "TRIGGER":
-		return CommentOnTrigger, s.part.name // Schema has no triggers: the state machine checks that it exists
+		return CommentOnTrigger, beside(rel.Name, s.part.name) // Schema has no triggers: the state machine checks that it exists
 	default:
 		if kindWord(rel.Kind) != s.kind {
 			r.fail(s.relation.pos, errcode.WrongObjectType, "\"%s\" is not a %s", rel.Name, strings.ToLower(s.kind))
@@ -148,10 +142,10 @@ func (r *resolver) described(s *comment, rel *Relation) (op TypeOp, name string)
 
 // describedIndex finds an index that was created, or that of a constraint.
 func (r *resolver) describedIndex(t *tableRef) (op TypeOp, relation, name string) {
-	rel := r.schema.find(t.name)
+	rel := r.locate(t)
 	table, key := r.schema.keyOf(t.name)
 	switch {
-	case t.schema != "" && t.schema != "public", rel == nil && table == nil, systemName(t.name):
+	case rel == nil && table == nil, systemName(t.name):
 		r.fail(t.pos, errcode.UndefinedTable, "relation \"%s\" does not exist", t.name)
 	case rel == nil:
 		return CommentOnIndex, table.Name, key

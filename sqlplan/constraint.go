@@ -38,6 +38,7 @@ func ConstraintNames(table string, constraints []Constraint) []string {
 // ObjectName returns the name that PostgreSQL gives to an object of a table that has none: table_columns_label. If it is too long,
 // the longer one of table and columns is truncated.
 func ObjectName(table, columns, label string) string {
+	table = BareName(table)
 	if columns == "" {
 		return clipTo(table, maxIdentifierBytes-len(label)-1) + "_" + label
 	}
@@ -78,7 +79,7 @@ func (rel *Relation) setConstraints(constraints []Constraint) {
 	rel.constraints, rel.keys = constraints, nil
 	for i, name := range ConstraintNames(rel.Name, constraints) {
 		if constraints[i].isKey() {
-			rel.keys = append(rel.keys, FoldName(name))
+			rel.keys = append(rel.keys, FoldName(beside(rel.Name, name)))
 		}
 	}
 }
@@ -118,7 +119,7 @@ func (s *Schema) keyOf(index string) (table *Relation, name string) {
 		}
 		table = rel
 		for _, n := range ConstraintNames(rel.Name, rel.constraints) {
-			if sameName(n, index) {
+			if sameName(n, BareName(index)) {
 				name = n
 			}
 		}
@@ -151,8 +152,8 @@ func (t *newTable) nameKeys() {
 		add(t.def.columns[i].constraints, []string{t.def.columns[i].name})
 	}
 	add(t.def.constraints, nil)
-	used := map[string]bool{FoldName(t.relation.Name): true}
-	taken := func(name string) bool { return used[FoldName(name)] || t.r.schema.taken(name) }
+	used := map[string]bool{FoldName(BareName(t.relation.Name)): true}
+	taken := func(name string) bool { return used[FoldName(name)] || t.r.schema.taken(beside(t.relation.Name, name)) }
 	for i, c := range declared {
 		if c.name == "" || !list[i].isKey() {
 			continue
@@ -183,7 +184,7 @@ func (r *resolver) followNames(plan *Plan, pos int, rel, next *Relation) {
 		if after[i] == name {
 			continue
 		}
-		if next.constraints[i].isKey() && !sameName(after[i], name) && r.schema.taken(after[i]) {
+		if next.constraints[i].isKey() && !sameName(after[i], name) && r.schema.taken(beside(next.Name, after[i])) {
 			r.fail(pos, errcode.DuplicateTable, "relation \"%s\" already exists", after[i]).
 				WithDetail("The constraint \"%s\" would get this name.", name)
 			return

@@ -66,7 +66,7 @@ func (r *resolver) planCopy(s *copyStatement) *Plan {
 		}
 		return r.copyTo(s, x, plan)
 	}
-	if !s.from && r.schema.find(s.table.name) == nil || s.table.schema == "pg_catalog" || s.table.schema == "information_schema" {
+	if !s.from && r.schema.find(r.schema.path.find(s.table.schema, s.table.name, r.schema.taken)) == nil || s.table.schema == "pg_catalog" || s.table.schema == "information_schema" {
 		return r.copyCatalog(s, x)
 	}
 	rel := r.copyRelation(s)

@@ -40,6 +40,7 @@ func (p *parser) selectStatement(q *query) statement {
 	if p.into = nil; !p.again {
 		again := newParser(p.src)
 		again.again, again.types, again.anyType = true, p.types, p.anyType
+		again.path = p.path
 		if same, ok := again.statement().(*createTableAs); ok {
 			s.again = same.query
 		}

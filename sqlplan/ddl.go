@@ -1,6 +1,7 @@
 package sqlplan
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,10 +20,14 @@ type edit struct {
 // After returns the schema with p's DDL applied, for planning the next statements of the same group. The version
 // stays the same.
 func (s *Schema) After(p *Plan) *Schema {
-	if len(p.edits) == 0 && p.types == nil {
+	if len(p.edits) == 0 && p.types == nil && p.namespaces == nil {
 		return s
 	}
 	next := s.Clone()
+	if p.namespaces != nil {
+		next.Namespaces = p.namespaces
+		next = next.along(cmp.Or(s.path, defaultPath).SearchPath)
+	}
 	if p.types != nil {
 		next.Types = p.types
 	}
@@ -49,6 +54,8 @@ func (s *Schema) drop(name string) {
 func (r *resolver) planSchema(s statement) *Plan {
 	r.write = true
 	switch x := s.(type) {
+	case schemaStatement:
+		return x.plan(r)
 	case *createTable:
 		return r.createTable(x)
 	case *createVirtual:
@@ -123,12 +130,10 @@ func storageClass(oid uint32) string {
 
 // newName checks the name of a new relation and reports whether it exists, which is an error without ifNotExists.
 func (r *resolver) newName(t *tableRef, ifNotExists bool) (exists bool) {
-	if t.schema != "" && t.schema != "public" {
-		r.fail(t.pos, errcode.InvalidSchemaName, "schema \"%s\" does not exist", t.schema).
-			WithDetail("There is one schema, public.")
+	if !r.place(t) {
 		return false
 	}
-	if systemName(t.name) {
+	if systemName(BareName(t.name)) {
 		r.fail(t.pos, errcode.InsufficientPrivilege, "permission denied to create \"%s\"", t.name).
 			WithDetail("Names that begin with sqlite_ and _quorate_ are reserved.")
 		return false
@@ -444,6 +449,10 @@ func (t *newTable) reference(c *constraint) {
 		return
 	}
 	target := t.relation
+	if x := ref.table; x.written {
+		exists := func(name string) bool { return sameName(name, target.Name) || r.schema.taken(name) }
+		x.name, x.written = r.schema.path.find(x.schema, x.name, exists), false
+	}
 	if !sameName(ref.table.name, t.relation.Name) {
 		if r.loading && r.schema.find(ref.table.name) == nil {
 			return // a later statement creates it
@@ -546,13 +555,16 @@ func (r *resolver) createVirtual(s *createVirtual) *Plan {
 // contentTable checks the table that the option content of a full text index names. SQLite would report an error only
 // when the index is used.
 func (r *resolver) contentTable(s *createVirtual) {
-	for _, argument := range s.arguments {
+	for i, argument := range s.arguments {
 		l := lexer{src: argument}
 		name, err := l.next()
 		equals, err2 := l.next()
 		table, err3 := l.next()
 		if err != nil || err2 != nil || err3 != nil || !name.is("content") || !equals.isOp("=") || table.text == "" {
 			continue
+		}
+		if stored := beside(s.target.name, table.text); stored != table.text {
+			table.text, s.arguments[i] = stored, "content="+quoteText(stored)
 		}
 		switch {
 		case systemName(table.text):
@@ -603,8 +615,9 @@ func (r *resolver) createIndex(s *createIndex) *Plan {
 		s.where = r.boolean(r.expr(s.where, sc), "WHERE")
 	}
 	if s.name.name == "" {
-		s.name.name = freeName(ObjectName(rel.Name, strings.Join(parts, "_"), "idx"), r.schema.taken)
+		s.name.name = freeName(beside(rel.Name, ObjectName(rel.Name, strings.Join(parts, "_"), "idx")), r.schema.taken)
 	}
+	s.name.name = beside(rel.Name, s.name.name)
 	if s.unique && s.included > 0 { // SQLite would take them for a part of the key
 		s.columns, s.included = s.columns[:len(s.columns)-s.included], 0
 	}
@@ -661,7 +674,7 @@ func (p *printer) createIndex(s *createIndex, rel *Relation) {
 }
 
 func (r *resolver) createView(s *createView) *Plan {
-	if s.replace && r.schema.find(s.target.name) != nil {
+	if r.place(s.target) && s.replace && r.schema.find(s.target.name) != nil {
 		r.unsupported(s.target.pos, "CREATE OR REPLACE VIEW of a view that exists").WithHint("Drop the view first.")
 		return &Plan{}
 	}

@@ -23,6 +23,7 @@ func (r *resolver) createTrigger(s *createTrigger) *Plan {
 			WithHint("Views have INSTEAD OF triggers, tables have BEFORE and AFTER triggers.")
 		return &Plan{}
 	}
+	s.name.name = beside(rel.Name, s.name.name)
 	r.stored = "a trigger"
 	sc := &scope{clause: "trigger WHEN conditions"}
 	add := func(name string) {
@@ -131,9 +132,6 @@ func (r *resolver) drop(s *drop) *Plan {
 	if systemName(t.name) {
 		r.fail(t.pos, errcode.InsufficientPrivilege, "permission denied for table %s", t.name)
 	}
-	if t.schema != "" && t.schema != "public" {
-		r.fail(t.pos, errcode.InvalidSchemaName, "schema \"%s\" does not exist", t.schema)
-	}
 	if s.kind == "TRIGGER" || r.err != nil {
 		return plan // Schema has no triggers: SQLite checks that it exists
 	}
@@ -227,7 +225,7 @@ func (r *resolver) indexOf(rel *Relation) (found *Relation) {
 
 // alterTable plans ALTER TABLE with one action that SQLite has too.
 func (r *resolver) alterTable(s *alterTable) *Plan {
-	if s.ifExists && r.schema.find(s.target.name) == nil && s.target.schema == "" {
+	if s.ifExists && r.schema.find(s.target.name) == nil {
 		return nothingToDo("ALTER TABLE", "relation", s.target.name, "does not exist")
 	}
 	rel := r.relation(s.target)
@@ -254,6 +252,7 @@ func (r *resolver) alterTable(s *alterTable) *Plan {
 	case "IDENTITY":
 		return r.alterIdentity(rel, a)
 	}
+	a.to.name = beside(rel.Name, a.to.name)
 	return r.renameTable(rel, a)
 }
 

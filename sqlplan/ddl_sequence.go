@@ -166,6 +166,10 @@ func (r *resolver) owner(c *SequenceChange, o *sequenceOptions) {
 		r.fail(o.owner.pos, errcode.WrongObjectType, "sequence cannot be owned by relation \"%s\"", rel.Name)
 		return
 	}
+	if beside(rel.Name, c.Name) != c.Name {
+		r.fail(o.owner.pos, errcode.ObjectNotInPrerequisiteState, "sequence must be in same schema as table it is linked to")
+		return
+	}
 	i := rel.column(o.ownerColumn.name)
 	if i < 0 {
 		r.fail(o.ownerColumn.pos, errcode.UndefinedColumn, "column \"%s\" of relation \"%s\" does not exist", o.ownerColumn.name, rel.Name)
@@ -176,7 +180,7 @@ func (r *resolver) owner(c *SequenceChange, o *sequenceOptions) {
 
 // sequenceNamed finds a sequence by name.
 func (r *resolver) sequenceNamed(t *tableRef) *Relation {
-	if rel := r.schema.find(t.name); (rel == nil || rel.Kind != Index) && (rel != nil || !r.schema.taken(t.name)) {
+	if rel := r.locate(t); (rel == nil || rel.Kind != Index) && (rel != nil || !r.schema.taken(t.name)) {
 		if rel = r.relation(t); rel == nil || rel.Kind == SequenceRelation {
 			return rel
 		}
@@ -189,7 +193,7 @@ func (r *resolver) alterSequence(s *alterSequence) *Plan {
 	if !r.allKnow(s.target.pos, "ALTER SEQUENCE") {
 		return &Plan{}
 	}
-	if s.ifExists && r.schema.find(s.target.name) == nil && s.target.schema == "" {
+	if s.ifExists && r.locate(s.target) == nil {
 		return nothingToDo("ALTER SEQUENCE", "relation", s.target.name, "does not exist")
 	}
 	rel := r.sequenceNamed(s.target)
@@ -198,6 +202,7 @@ func (r *resolver) alterSequence(s *alterSequence) *Plan {
 	}
 	c := &SequenceChange{Sequence: *rel.Sequence}
 	if s.rename != nil {
+		s.rename.name = beside(rel.Name, s.rename.name)
 		r.newName(&tableRef{pos: s.rename.pos, name: s.rename.name}, false)
 		c.Name = s.rename.name
 		return r.sequencePlan("ALTER SEQUENCE", c, edit{name: rel.Name})
@@ -242,8 +247,6 @@ func (r *resolver) dropSequence(s *drop) *Plan {
 	rel := r.schema.find(t.name)
 	var parts []*Plan
 	switch {
-	case t.schema != "" && t.schema != "public":
-		r.fail(t.pos, errcode.InvalidSchemaName, "schema \"%s\" does not exist", t.schema)
 	case rel == nil && !r.schema.taken(t.name) && s.ifExists:
 		return nothingToDo("DROP SEQUENCE", "sequence", t.name, "does not exist")
 	case rel == nil && !r.schema.taken(t.name):

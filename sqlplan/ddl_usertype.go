@@ -24,9 +24,8 @@ func (r *resolver) defineType(tag string, t *UserType) *Plan {
 
 // newTypeName checks the name of a new type.
 func (r *resolver) newTypeName(t *tableRef) bool {
-	switch _, builtIn := pgtype.ByName(t.name); {
-	case t.schema != "" && t.schema != "public":
-		r.fail(t.pos, errcode.InvalidSchemaName, "schema \"%s\" does not exist", t.schema).WithDetail("There is one schema, public.")
+	switch _, builtIn := pgtype.ByName(BareName(t.name)); {
+	case !r.place(t):
 	case r.schema.Types.Named(t.name) != nil:
 		r.fail(t.pos, errcode.DuplicateObject, "type \"%s\" already exists", t.name)
 	case r.schema.find(t.name) != nil && r.schema.find(t.name).Name == t.name && r.schema.find(t.name).Kind <= View: // it has a row type
@@ -74,15 +73,14 @@ func (r *resolver) checkLabel(label nameAt) {
 
 // userType finds the type that a statement is about.
 func (r *resolver) userType(t *tableRef) *UserType {
-	found := r.schema.Types.Named(t.name)
+	found := r.locateType(t)
 	switch {
-	case t.schema != "" && t.schema != "public" && t.schema != "pg_catalog":
-		r.fail(t.pos, errcode.InvalidSchemaName, "schema \"%s\" does not exist", t.schema)
+	case !r.checkSchema(t):
 	case found == nil:
-		if _, builtIn := pgtype.ByName(t.name); builtIn {
+		if _, builtIn := pgtype.ByName(BareName(t.name)); builtIn {
 			r.fail(t.pos, errcode.DependentObjectsStillExist, "cannot drop type %s because it is required by the database system", t.name)
 		} else {
-			r.fail(t.pos, errcode.UndefinedObject, "type \"%s\" does not exist", t.name)
+			r.fail(t.pos, errcode.UndefinedObject, "type \"%s\" does not exist", t.shown())
 		}
 	}
 	return found
@@ -98,6 +96,7 @@ func (r *resolver) alterType(s *alterType) *Plan {
 	case "":
 		return &Plan{Kind: Write, Tag: "ALTER TYPE", SQL: noRows}
 	case "RENAME":
+		s.to.name = beside(t.Name, s.to.name)
 		if r.newTypeName(&tableRef{pos: s.to.pos, name: s.to.name}) {
 			next.Name = s.to.name
 		}
@@ -275,7 +274,7 @@ func (r *resolver) dropTypes(s *dropTypes) *Plan {
 	}
 	for _, name := range s.names {
 		_, builtIn := pgtype.ByName(name.name)
-		if s.ifExists && r.schema.Types.Named(name.name) == nil && !builtIn {
+		if s.ifExists && r.locateType(name) == nil && !builtIn {
 			add(nothingToDo("", "type", name.name, "does not exist"))
 			continue
 		}

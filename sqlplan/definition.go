@@ -5,11 +5,12 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/quorate/quorate/sqlplan/pgfunc"
 	"github.com/quorate/quorate/sqlplan/pgtype"
 )
 
 // SchemaMark stands in a Text before the names of tables that need their schema if it is not in the search path.
-const SchemaMark = "\x01"
+const SchemaMark = pgfunc.SchemaMark
 
 // Text is SQL as PostgreSQL shows it. Pretty has fewer parentheses, as psql and pg_get_…def(…, true) want it.
 type Text struct{ Plain, Pretty string }

@@ -15,7 +15,10 @@ func (r *resolver) dropAll(s *drop) *Plan {
 	defer func() { r.schema = base }()
 	var left []*tableRef
 	for _, t := range s.names {
-		if slices.ContainsFunc(left, func(o *tableRef) bool { return o.schema == t.schema && sameName(o.name, t.name) }) {
+		if r.locate(t); !s.ifExists && !r.checkSchema(t) {
+			return &Plan{}
+		}
+		if slices.ContainsFunc(left, func(o *tableRef) bool { return sameName(o.name, t.name) }) {
 			continue
 		}
 		left = append(left, t)
@@ -44,7 +47,7 @@ func (r *resolver) dropAll(s *drop) *Plan {
 		}
 		one := *s
 		one.names = left[next : next+1]
-		if t := one.names[0]; s.ifExists && t.schema != "" && t.schema != "public" {
+		if t := one.names[0]; s.ifExists && r.lacksSchema(t) {
 			parts = append(parts, nothingToDo("", "schema", t.schema, "does not exist"))
 			left = slices.Delete(slices.Clone(left), next, next+1)
 			continue

@@ -10,7 +10,7 @@ import (
 // create them.
 var absentKinds = map[string]errcode.Code{
 	"FUNCTION": errcode.UndefinedFunction, "PROCEDURE": errcode.UndefinedFunction, "ROUTINE": errcode.UndefinedFunction, "AGGREGATE": errcode.UndefinedFunction,
-	"DOMAIN": errcode.UndefinedObject, "SCHEMA": errcode.InvalidSchemaName, "COLLATION": errcode.UndefinedObject,
+	"DOMAIN": errcode.UndefinedObject, "COLLATION": errcode.UndefinedObject,
 	"CONVERSION": errcode.UndefinedObject, "MATERIALIZED VIEW": errcode.UndefinedTable, "FOREIGN TABLE": errcode.UndefinedTable,
 	"SERVER": errcode.UndefinedObject, "PUBLICATION": errcode.UndefinedObject,
 }
@@ -58,10 +58,6 @@ func (r *resolver) dropAbsent(s *dropAbsent) *Plan {
 	plan := &Plan{Kind: Write, Tag: "DROP " + s.kind, SQL: noRows}
 	word := strings.ToLower(s.kind)
 	for _, n := range s.names {
-		if s.kind == "SCHEMA" && (n.name == "public" || n.name == "pg_catalog" || n.name == "information_schema") {
-			r.unsupported(n.pos, "dropping the %s %s", word, n.name)
-			return plan
-		}
 		shown := `"` + n.name + `"`
 		if absentKinds[s.kind] == errcode.UndefinedFunction {
 			shown = n.name

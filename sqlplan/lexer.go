@@ -203,7 +203,7 @@ func foldASCII(s string) string {
 	return s
 }
 
-func clipIdentifier(s string) string { return clipTo(s, maxIdentifierBytes) }
+func clipIdentifier(s string) string { return clipTo(s, len(s)-len(BareName(s))+maxIdentifierBytes) }
 
 // clipTo returns the characters of s that fit in a number of bytes.
 func clipTo(s string, end int) string {

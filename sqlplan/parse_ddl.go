@@ -222,7 +222,7 @@ func (p *parser) tableElement(s *createTable) {
 
 // tableOptions reads what follows the column list. PostgreSQL's storage parameters, WITH (…), have no effect.
 func (p *parser) tableOptions(s *createTable) {
-	for p.err == nil && p.tok.kind != tokEnd {
+	for p.err == nil && p.tok.kind != tokEnd && !p.isOp(";") && !p.is("create") {
 		pos := p.tok.pos
 		switch {
 		case p.accept2("without", "oids"):

@@ -494,19 +494,18 @@ func (p *parser) reference() expr {
 	}
 	second := p.label()
 	if p.isOp("(") {
-		if name != "pg_catalog" && name != "public" && name != "information_schema" {
-			p.stop(p.fail(pos, errcode.InvalidSchemaName, "schema \"%s\" does not exist", name))
+		p.checkSchema(pos, name)
+		x := p.call(pos, second)
+		if c, ok := x.(*call); ok {
+			c.schema = name
 		}
-		return p.call(pos, second)
+		return x
 	}
-	if p.acceptOp(".") { // public.t.c
-		if name != "public" {
-			p.stop(p.fail(pos, errcode.InvalidSchemaName, "schema \"%s\" does not exist", name))
-		}
+	if p.acceptOp(".") { // schema.t.c
 		if p.acceptOp("*") {
-			return &star{node: node{pos: pos}, table: second}
+			return &star{node: node{pos: pos}, schema: name, table: second}
 		}
-		return &columnRef{node: node{pos: pos}, table: second, column: p.label()}
+		return &columnRef{node: node{pos: pos}, schema: name, table: second, column: p.label()}
 	}
 	return &columnRef{node: node{pos: pos}, table: name, column: second}
 }

@@ -549,7 +549,7 @@ func (p *parser) rowsFrom() fromItem {
 }
 
 func (p *parser) tableName() *tableRef {
-	t := &tableRef{pos: p.tok.pos}
+	t := &tableRef{pos: p.tok.pos, written: true}
 	schema, name := p.relationName()
 	t.schema, t.name = schema, name.name
 	p.acceptOp("*")

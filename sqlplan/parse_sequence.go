@@ -163,7 +163,7 @@ func (p *parser) ownedBy(o *sequenceOptions) {
 	case n == 1 && names[0].name == "none":
 		o.ownedByNone = true
 	case n == 2 || n == 3:
-		o.owner, o.ownerColumn = &tableRef{pos: names[0].pos, name: names[n-2].name}, names[n-1]
+		o.owner, o.ownerColumn = &tableRef{pos: names[0].pos, name: names[n-2].name, written: true}, names[n-1]
 		if n == 3 {
 			o.owner.schema = names[0].name
 		}

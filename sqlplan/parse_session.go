@@ -50,6 +50,9 @@ func (p *parser) set() statement {
 		s.setting.Name = "timezone"
 		p.timeZoneValue(&s.setting)
 		return s
+	case p.is("schema") && p.peek().kind == tokString:
+		p.advance()
+		s.setting.Name = "search_path"
 	case p.is("names"):
 		p.advance()
 		s.setting.Name = "client_encoding"
@@ -80,10 +83,11 @@ func (p *parser) settingValue(s *Setting) {
 		s.Default = true
 		return
 	}
-	s.Value = p.settingItem()
-	for p.acceptOp(",") {
-		s.Value += ", " + p.settingItem()
+	items := commaList(p, p.settingItem)
+	for i := 0; i < len(items) && s.Name == "search_path"; i++ {
+		items[i] = QuoteIdentifier(items[i])
 	}
+	s.Value = strings.Join(items, ", ")
 }
 
 func (p *parser) settingItem() string {

@@ -26,8 +26,8 @@ func (p *parser) scalarType(byName func(string) (uint32, bool)) pgtype.Type {
 	}
 	quoted, schema := p.tok.kind == tokQuoted, ""
 	name := p.label()
-	if (name == "pg_catalog" || name == "public") && p.isOp(".") {
-		p.advance()
+	if p.acceptOp(".") {
+		p.checkSchema(pos, name)
 		quoted, schema = p.tok.kind == tokQuoted, name
 		name = p.label()
 	}

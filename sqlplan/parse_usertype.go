@@ -106,15 +106,15 @@ func (p *parser) dropTypes() statement {
 
 // typeNamed finds a type by its name, of which the token was read before. schema is what stood before it. Built-in types come first.
 func (p *parser) typeNamed(name string, quoted bool, schema string, builtIn func(string) (uint32, bool)) (oid uint32, ok bool) {
-	t := p.types.Named(name)
-	if t != nil && schema == "public" {
+	t := p.types.Named(p.path.findType(p.types, schema, name))
+	if t != nil && schema != "" {
 		return t.OID(), true
 	}
 	if oid, ok = builtIn(name); ok && (!quoted || name == strings.ToLower(name)) {
 		return oid, true
 	}
 	if element, isArray := strings.CutPrefix(name, "_"); isArray && t == nil {
-		if t = p.types.Named(element); t != nil {
+		if t = p.types.Named(p.path.findType(p.types, schema, element)); t != nil {
 			return pgtype.ArrayOf(t.OID()), true
 		}
 	}

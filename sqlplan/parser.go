@@ -25,6 +25,7 @@ type parser struct {
 	changes bool      // a function is called that only commands can call
 
 	types   *UserTypes // that the statement can name
+	path    *path      // along which it finds them
 	anyType bool       // it can name any type: there is no schema
 }
 
@@ -214,17 +215,26 @@ func plain(list []nameAt) []string {
 	return names
 }
 
-// relationName reads [schema.]name.
+// relationName reads [[database.]schema.]name.
 func (p *parser) relationName() (schema string, name nameAt) {
 	name = p.nameAt()
-	if p.acceptOp(".") {
-		schema = name.name
-		name = p.nameAt()
-		if p.isOp(".") {
+	for parts := 1; p.acceptOp("."); parts++ {
+		if parts > 2 {
+			p.stop(p.fail(name.pos, errcode.SyntaxError, "improper qualified name (too many dotted names)"))
+		} else if parts == 2 && schema != p.path.databaseName() && !p.anyType {
 			p.stop(p.fail(name.pos, errcode.FeatureNotSupported, "cross-database references are not implemented"))
 		}
+		schema, name.pos = name.name, p.tok.pos
+		name.name = p.label()
 	}
 	return schema, name
+}
+
+// checkSchema refuses the schema of a type, function or column if it does not exist.
+func (p *parser) checkSchema(pos int, schema string) {
+	if !p.anyType && !p.path.exists(schema) {
+		p.stop(p.fail(pos, errcode.InvalidSchemaName, "schema \"%s\" does not exist", schema))
+	}
 }
 
 // number reads an unsigned integer that is at most most.

@@ -1,6 +1,7 @@
 package sqlplan
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/quorate/quorate/internal/errcode"
@@ -26,6 +27,7 @@ func (r *resolver) inParts(tag string, parts []*Plan) *Plan {
 		if p.types != nil {
 			whole.types = p.types
 		}
+		whole.namespaces = cmp.Or(p.namespaces, whole.namespaces)
 		if whole.ScanOrder == "" {
 			whole.ScanOrder = p.ScanOrder
 		}
@@ -41,6 +43,7 @@ func (r *resolver) inParts(tag string, parts []*Plan) *Plan {
 	only := *whole.Parts[0]
 	only.Tag, only.Warnings = tag, whole.Warnings
 	only.edits, only.types = whole.edits, whole.types
+	only.namespaces = whole.namespaces
 	return &only
 }
 

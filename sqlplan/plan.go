@@ -54,6 +54,10 @@ type Plan struct {
 	Tableless bool
 	// Catalog is set for a Read of the system catalogues.
 	Catalog bool
+	// Database is the object id of the session's database.
+	Database uint32
+	// DatabaseChange is set for CREATE, ALTER and DROP DATABASE.
+	DatabaseChange *DatabaseChange
 	// Local is set for a Read that only this node can execute. It cannot be in a command with statements that write,
 	// because all members execute those: it reads the system catalogues or the session's settings, or it uses what the
 	// cluster's feature level does not include yet.
@@ -103,8 +107,9 @@ type Plan struct {
 	Volatile bool
 	Warnings []string // sent as notices
 
-	edits []edit     // changes to the schema, for Schema.After
-	types *UserTypes // if set, they replace those of the schema
+	edits      []edit      // changes to the schema, for Schema.After
+	types      *UserTypes  // if set, they replace those of the schema
+	namespaces *Namespaces // likewise
 }
 
 // SessionValue is a value that the session supplies.
@@ -120,9 +125,6 @@ const (
 	// Settings are all settings of the session, as a JSON array of [name, value, description, can be changed]. Statements
 	// that write cannot use them.
 	Settings
-	// PublicVisible is whether the schema public is in the session's search path. Statements that write cannot use it.
-	PublicVisible
-	SearchPath // not allowed in writes
 	// TransactionID is what quorate_transaction_id() returns: NULL outside of an interactive transaction that can write.
 	TransactionID
 	// Activity are the sessions of this node, and Locks what they have locked, as JSON arrays of rows (resolve_set.go).

@@ -79,6 +79,9 @@ func (r *resolver) plannerFunction(x *call, sc *scope) (expr, bool) {
 	if r.own == 0 && isOwn(x.name) {
 		return nil, false
 	}
+	if e := r.pathFunction(x, sc); e != nil {
+		return e, true
+	}
 	constantText := func(s string, oid uint32) expr {
 		return &constant{node: node{x.pos, pgtype.Of(oid)}, val: value.String(s)}
 	}
@@ -94,17 +97,11 @@ func (r *resolver) plannerFunction(x *call, sc *scope) (expr, bool) {
 			return r.unifyCall(x), true
 		case "current_user", "session_user", "user", "current_role":
 			return r.session(x.pos, CurrentUser), true
-		case "current_catalog":
-			return constantText(databaseName, pgtype.Name), true
-		case "current_schema":
-			return constantText("public", pgtype.Name), true
 		}
 		return nil, false
 	}
 	if len(x.args) == 0 && !x.star {
 		switch x.name {
-		case "quorate_public_visible":
-			return r.session(x.pos, PublicVisible), true
 		case "quorate_start_time":
 			return r.session(x.pos, StartTime), true
 		case "quorate_transaction_id":
@@ -118,12 +115,8 @@ func (r *resolver) plannerFunction(x *call, sc *scope) (expr, bool) {
 			return r.session(x.pos, BackendPID), true
 		case "pg_is_in_recovery":
 			return r.session(x.pos, InRecovery), true
-		case "current_schema":
-			return constantText("public", pgtype.Name), true
 		case "version":
 			return constantText(serverVersion, pgtype.Text), true
-		case "current_database", "current_catalog":
-			return constantText("quorate", pgtype.Name), true
 		}
 	}
 	if e := r.enumFunction(x, sc); e != nil {
@@ -142,7 +135,7 @@ func (r *resolver) plannerFunction(x *call, sc *scope) (expr, bool) {
 	case "pg_typeof":
 		if len(x.args) == 1 {
 			t := r.expr(x.args[0], sc).base().typ
-			return constantText(r.schema.Types.nameTypes(operandName(t), ""), pgtype.Text), true
+			return constantText(r.schema.path.readable(r.schema.Types.nameTypes(operandName(t), "")), pgtype.Text), true
 		}
 	case "set_config":
 		if e := r.setConfig(x, sc); e != nil {
@@ -187,10 +180,7 @@ func (r *resolver) currentSetting(x *call) expr {
 	case "server_encoding", "client_encoding":
 		return text(x.pos, "UTF8")
 	case "search_path":
-		if r.write {
-			return text(x.pos, `"$user", public`)
-		}
-		return r.session(x.pos, SearchPath)
+		return text(x.pos, r.schema.path.Setting())
 	}
 	return nil // functions.sql has it
 }

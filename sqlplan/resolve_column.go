@@ -58,7 +58,7 @@ func (r *resolver) checkIndexColumn(e expr, allowed bool) {
 	if !ok || allowed || !ref.col.hidden || ref.from.relation == nil {
 		return
 	}
-	if rel := ref.from.relation; rel.Kind == VirtualTable && sameName(ref.col.name, rel.Name) {
+	if rel := ref.from.relation; rel.Kind == VirtualTable && sameName(ref.col.emit, rel.Name) {
 		r.unsupported(ref.pos, "the full text index \"%s\" as a value", rel.Name).
 			WithHint("Search it with %s MATCH 'words', and select its columns by name.", rel.Name)
 	}
@@ -75,7 +75,7 @@ func (r *resolver) columnIn(x *columnRef, s *scope) (found bool, e expr) {
 	}
 	var hits int
 	for _, item := range s.items {
-		if x.table != "" && !sameName(x.table, item.name) {
+		if x.table != "" && !r.isCalled(item, x.schema, x.table) {
 			continue
 		}
 		if c := item.find(x.column); c != nil && (!c.hidden || x.table != "" || hits == 0) {
@@ -136,7 +136,7 @@ func (r *resolver) noColumn(x *columnRef, sc *scope) {
 	}
 	for s := sc; s != nil; s = s.parent {
 		for _, item := range s.items {
-			if sameName(item.name, x.table) {
+			if r.isCalled(item, x.schema, x.table) {
 				r.fail(x.pos, errcode.UndefinedColumn, "column %s.%s does not exist", x.table, x.column)
 				return
 			}
@@ -172,7 +172,7 @@ func (r *resolver) expandStar(x *star, sc *scope) []selectItem {
 	}
 	found := false
 	for _, item := range sc.items {
-		if x.table != "" && !sameName(x.table, item.name) {
+		if x.table != "" && !r.isCalled(item, x.schema, x.table) {
 			continue
 		}
 		found = true

@@ -57,7 +57,7 @@ func (r *resolver) addSubquery(x *subqueryRef, cols []outColumn, sc *scope) from
 
 func (r *resolver) addItem(item *rangeItem, pos int, sc *scope) {
 	for _, other := range sc.items {
-		if item.name != "" && sameName(other.name, item.name) {
+		if item.name != "" && sameName(other.name, item.name) && (other.relation == nil || item.relation == nil || sameName(other.emit, item.emit)) {
 			r.fail(pos, errcode.DuplicateAlias, "table name \"%s\" specified more than once", item.name)
 			return
 		}
@@ -112,7 +112,7 @@ func (r *resolver) tableRef(x *tableRef, sc *scope) fromItem {
 			}
 		}
 	}
-	if x.schema == "pg_catalog" || x.schema == "information_schema" || x.schema == "" && r.schema.find(x.name) == nil {
+	if x.schema == "pg_catalog" || x.schema == "information_schema" || x.schema == "" && r.schema.find(r.schema.path.find("", x.name, r.schema.taken)) == nil {
 		if item := r.catalogRef(x, sc); item != nil {
 			r.tables = r.tables || r.catalog // else only the session's values are read
 			return item
@@ -126,7 +126,7 @@ func (r *resolver) tableRef(x *tableRef, sc *scope) fromItem {
 		return r.sequenceRef(x, rel, sc)
 	}
 	r.reads = append(r.reads, rel)
-	x.item = relationItem(rel, name)
+	x.item = namedItem(rel, x)
 	r.renameColumns(x.item, x.columns, x.pos)
 	r.addItem(x.item, x.pos, sc)
 	return x
@@ -135,17 +135,7 @@ func (r *resolver) tableRef(x *tableRef, sc *scope) fromItem {
 // relation finds a table or view by name.
 func (r *resolver) relation(x *tableRef) *Relation {
 	r.tables = true
-	switch x.schema {
-	case "", "public":
-	case "pg_catalog", "information_schema":
-		r.fail(x.pos, errcode.UndefinedTable, "relation \"%s\" does not exist", x.schema+"."+x.name)
-		return nil
-	default:
-		r.fail(x.pos, errcode.UndefinedTable, "relation \"%s\" does not exist", x.schema+"."+x.name).
-			WithDetail("There is one schema, public.")
-		return nil
-	}
-	if rel := r.schema.find(x.name); rel != nil {
+	if rel := r.locate(x); rel != nil {
 		if rel.Kind == Index {
 			r.fail(x.pos, errcode.WrongObjectType, "cannot open relation \"%s\"", x.name).WithDetail("This operation is not supported for indexes.")
 			return nil
@@ -155,7 +145,7 @@ func (r *resolver) relation(x *tableRef) *Relation {
 	if sameName(x.name, "sqlite_schema") || sameName(x.name, "sqlite_master") {
 		return sqliteSchema
 	}
-	r.fail(x.pos, errcode.UndefinedTable, "relation \"%s\" does not exist", x.name)
+	r.fail(x.pos, errcode.UndefinedTable, "relation \"%s\" does not exist", x.shown())
 	return nil
 }
 
@@ -175,14 +165,14 @@ func (s *Schema) find(name string) *Relation { return s.Relations[FoldName(name)
 
 // relationItem returns a relation as an item of FROM.
 func relationItem(rel *Relation, name string) *rangeItem {
-	item := &rangeItem{name: name, emit: name, relation: rel, tableOID: rel.OID, columns: make([]rangeColumn, len(rel.Columns))}
+	item := &rangeItem{name: BareName(name), emit: name, relation: rel, tableOID: rel.OID, columns: make([]rangeColumn, len(rel.Columns))}
 	for i, c := range rel.Columns {
 		typ := c.Type
 		if typ.OID == 0 {
 			typ.Mod = -1
 		}
 		item.columns[i] = rangeColumn{
-			name: c.Name, emit: c.Name, typ: typ, hidden: c.Hidden,
+			name: BareName(c.Name), emit: c.Name, typ: typ, hidden: c.Hidden,
 			notNull: c.NotNull || rel.RowidAlias() == i, attribute: int16(i + 1),
 		}
 	}

@@ -87,7 +87,7 @@ func (r *resolver) sequenceArgument(x expr, sc *scope) (key, name expr) {
 	}
 	x = r.expr(x, sc)
 	if t := x.base().typ.OID; !isInteger(t) && t != pgtype.OID && t != pgtype.RegClass {
-		x = r.coerce(x, pgtype.Of(pgtype.Text), implicit)
+		x = r.storedNames(r.coerce(x, pgtype.Of(pgtype.Text), implicit))
 	}
 	return null, x
 }
@@ -132,7 +132,7 @@ func (r *resolver) sequenceByText(pos int, s string) *Sequence {
 	if t == nil {
 		return nil
 	}
-	if r.schema.find(t.name) == nil && !r.schema.taken(t.name) {
+	if r.locate(t) == nil && !r.schema.taken(t.name) {
 		if rel := r.numberedBySQLite(t.name); rel != nil && !r.loading {
 			r.fail(pos, errcode.FeatureNotSupported, "the sequence \"%s\" cannot be used: SQLite numbers the rows of \"%s\"", t.name, rel.Name).
 				WithDetail("The table was created with AUTOINCREMENT, or by version 0.1.0.").
@@ -156,7 +156,7 @@ func (r *resolver) numberedBySQLite(sequence string) *Relation {
 	}
 	for _, rel := range r.schema.Relations {
 		for i := range rel.Columns {
-			if c := &rel.Columns[i]; c.Identity && sameName(ObjectName(rel.Name, c.Name, "seq"), sequence) {
+			if c := &rel.Columns[i]; c.Identity && sameName(beside(rel.Name, ObjectName(rel.Name, c.Name, "seq")), sequence) {
 				return rel
 			}
 		}
@@ -173,7 +173,7 @@ func (r *resolver) sequenceRef(x *tableRef, rel *Relation, sc *scope) fromItem {
 	r.local = true
 	name := x.alias
 	if name == "" {
-		name = x.name
+		name = BareName(x.name)
 	}
 	of := func(column string) string {
 		return "(SELECT " + column + " FROM main._quorate_sequences WHERE key = " + quoteText(rel.Sequence.Key) + ")"
@@ -216,6 +216,6 @@ func (d *shower) sequenceCall(x *call) shown {
 	if rel := d.schema.SequenceByKey(name); rel != nil {
 		name = rel.Name
 	}
-	out.text = x.name + "('" + SchemaMark + strings.ReplaceAll(QuoteIdentifier(name), "'", "''") + "'::regclass)"
+	out.text = x.name + "('" + strings.ReplaceAll(Qualified(name), "'", "''") + "'::regclass)"
 	return out
 }

@@ -120,7 +120,7 @@ func (r *resolver) session(pos int, which SessionValue) expr {
 	}
 	local := false
 	switch which {
-	case BackendPID, InRecovery, Settings, PublicVisible, SearchPath, Channels, Activity, Locks, StartTime:
+	case BackendPID, InRecovery, Settings, Channels, Activity, Locks, StartTime:
 		local = true
 	}
 	r.local = r.local || local
@@ -141,7 +141,7 @@ func (r *resolver) session(pos int, which SessionValue) expr {
 var sessionNames = map[SessionValue]string{
 	CurrentUser: "current_user", TimeZone: "a conversion by the session's time zone",
 	ApplicationName: "application_name", BackendPID: "pg_backend_pid()", InRecovery: "pg_is_in_recovery()",
-	Settings: "a setting of the session", PublicVisible: "the search path", SearchPath: "the search path", Notifier: "the process id",
+	Settings: "a setting of the session", Notifier: "the process id",
 	TransactionID: "the transaction's id",
 	Channels:      "the session's channels", Activity: "the node's sessions", Locks: "the node's locks", StartTime: "the node's start time",
 	SequenceNumbers: "currval()",
@@ -149,7 +149,7 @@ var sessionNames = map[SessionValue]string{
 
 var sessionTypes = map[SessionValue]uint32{
 	CurrentUser: pgtype.Name, TimeZone: pgtype.Text, ApplicationName: pgtype.Text,
-	BackendPID: pgtype.Int4, InRecovery: pgtype.Bool, Settings: pgtype.Text, PublicVisible: pgtype.Bool, SearchPath: pgtype.Text, Notifier: pgtype.Int4, Channels: pgtype.ArrayOf(pgtype.Text),
+	BackendPID: pgtype.Int4, InRecovery: pgtype.Bool, Settings: pgtype.Text, Notifier: pgtype.Int4, Channels: pgtype.ArrayOf(pgtype.Text),
 	TransactionID: pgtype.Text, Activity: pgtype.Text, Locks: pgtype.Text, StartTime: pgtype.Timestamptz,
 	SequenceNumbers: pgtype.Text,
 }

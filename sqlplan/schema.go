@@ -19,6 +19,10 @@ type Schema struct {
 	Relations map[string]*Relation
 	// Types are the types that users have defined; nil: there are none, and never were.
 	Types *UserTypes
+	// Namespaces are the databases and their schemas.
+	Namespaces *Namespaces
+	// path is that of the statement that is being planned.
+	path *path
 	// dependents maps a folded name to the relations whose declarations refer to it.
 	dependents map[string][]*Relation
 	// keys counts the constraints that have an index, by its folded name.
@@ -86,7 +90,7 @@ func FoldName(name string) string { return foldASCII(name) }
 
 // Relation is a table, a view or an index.
 type Relation struct {
-	Name    string // as declared
+	Name    string // the stored name (namespace.go)
 	Kind    RelationKind
 	OID     uint32 // assigned by sqlfsm; does not change within a schema version
 	Columns []Column
@@ -204,6 +208,7 @@ const (
 	DefineType         // creates a type, or changes the one with its number; NewName is its definition
 	DropType           // with the key Relation
 	CommentOnType
+	DefineNamespace // creates, changes or drops a database or schema; NewName is its definition
 )
 
 // ReplacementPrefix begins the names of tables that replace others (ReplaceTable). Errors name the replaced one.

@@ -29,7 +29,8 @@ func (t *newTable) numberColumns() {
 			return
 		}
 		c.Identity = options.identity
-		if c.Name = freeName(ObjectName(t.relation.Name, d.name, "seq"), taken); options.name != nil {
+		if c.Name = freeName(beside(t.relation.Name, ObjectName(t.relation.Name, d.name, "seq")), taken); options.name != nil {
+			options.name.name, options.name.written = beside(t.relation.Name, options.name.name), false
 			r.newName(options.name, false)
 			c.Name = options.name.name
 		}

@@ -1,6 +1,8 @@
 package sqlplan
 
 import (
+	"slices"
+
 	"github.com/quorate/quorate/internal/errcode"
 )
 
@@ -38,15 +40,19 @@ func (p *parser) constraintModes() statement {
 
 // add finds the constraints that have the name of ref. In PostgreSQL too, several tables can have one of the same name.
 func (x *SetConstraints) add(r *resolver, ref constraintRef) {
-	if ref.schema != "" && ref.schema != "public" {
-		r.fail(ref.pos, errcode.InvalidSchemaName, "schema \"%s\" does not exist", ref.schema)
+	if !r.checkSchema(&tableRef{pos: ref.pos, schema: ref.schema}) {
 		return
 	}
+	stored := r.schema.path.find(ref.schema, ref.name, func(stored string) bool {
+		return r.schema.where(func(rel *Relation) bool {
+			return slices.ContainsFunc(rel.Constraints(), func(c Constraint) bool { return sameName(beside(rel.Name, c.Name), stored) })
+		}) != nil
+	})
 	found := false
 	for _, rel := range r.schema.Relations {
 		for i, name := range ConstraintNames(rel.Name, rel.constraints) {
 			c := &rel.constraints[i]
-			if c.Kind == 'c' || !sameName(name, ref.name) {
+			if c.Kind == 'c' || !sameName(beside(rel.Name, name), stored) {
 				continue
 			}
 			found = true

@@ -271,8 +271,9 @@ func (d *shower) column(x *columnRef) shown {
 	return out
 }
 
-// QuoteIdentifier quotes a name if PostgreSQL needs it.
+// QuoteIdentifier quotes a name if PostgreSQL needs it. It leaves out the prefix of a stored name.
 func QuoteIdentifier(name string) string {
+	name = BareName(name)
 	plain := name != "" && !isDigit(name[0]) && !pgfunc.Quoted(name)
 	for i := 0; i < len(name) && plain; i++ {
 		plain = 'a' <= name[i] && name[i] <= 'z' || name[i] == '_' || isDigit(name[i])

@@ -34,9 +34,9 @@ func (from *shownFrom) declare(f fromItem) {
 		from.declare(x.right)
 		return
 	}
-	shown := name
+	shown := BareName(name)
 	for i := 1; from.uses(shown); i++ {
-		shown = name + "_" + strconv.Itoa(i)
+		shown = BareName(name) + "_" + strconv.Itoa(i)
 	}
 	from.names[FoldName(name)] = shown
 }
@@ -482,7 +482,7 @@ func (d *shower) fromItem(f fromItem, optional bool) string {
 				return ""
 			}
 			name = rel.Name
-			text = SchemaMark
+			text = SchemaMark + beside(name, "")
 			if !slices.Contains(d.reads, rel) {
 				d.reads = append(d.reads, rel)
 			}
@@ -492,7 +492,7 @@ func (d *shower) fromItem(f fromItem, optional bool) string {
 		if alias == "" {
 			alias = x.name
 		}
-		if shown := add(alias, rel); shown != name {
+		if shown := add(alias, rel); shown != BareName(name) {
 			text += " " + QuoteIdentifier(shown)
 		}
 		return text

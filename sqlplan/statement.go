@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/internal/errcode"
 	"github.com/quorate/quorate/internal/feature"
 	"github.com/quorate/quorate/sqlplan/pgtime"
 	"github.com/quorate/quorate/sqlplan/pgtype"
@@ -17,6 +18,8 @@ type Options struct {
 	TimeZone string
 	// Style has the session's DateStyle and IntervalStyle. Literals are read in it.
 	Style pgtime.Style
+	// Path is the session's database and search path.
+	Path SearchPath
 	// Loading is set for the statements of an import. Foreign keys can then name tables that are created later.
 	Loading bool
 }
@@ -26,8 +29,11 @@ func (s *Schema) Plan(text string, o Options) (*Plan, error) {
 	if err := checkText(text); err != nil {
 		return nil, err
 	}
+	if s = s.along(o.Path); s.path.databaseName() == "" {
+		return nil, errcode.Newf(errcode.InvalidCatalogName, "the database of this session was dropped").WithHint("Connect again.")
+	}
 	p := newParser(text)
-	p.types = s.Types
+	p.types, p.path = s.Types, s.path
 	statement := p.statement()
 	source := strings.TrimSpace(text)
 	if p.acceptOp(";") {
@@ -36,7 +42,7 @@ func (s *Schema) Plan(text string, o Options) (*Plan, error) {
 	}
 	p.end()
 	if p.err != nil {
-		return nil, s.Types.named(p.err)
+		return nil, s.Namespaces.Readable(s.Types.named(p.err), o.Path)
 	}
 	r := &resolver{schema: s, src: text, zone: o.TimeZone, style: o.Style, loading: o.Loading, write: p.changes}
 	for _, oid := range o.ParamTypes {
@@ -50,9 +56,13 @@ func (s *Schema) Plan(text string, o Options) (*Plan, error) {
 		r.checkNameCase(plan)
 	}
 	if r.err != nil {
-		return nil, s.Types.named(r.err)
+		return nil, s.Namespaces.Readable(s.Types.named(r.err), o.Path)
 	}
 	plan.Source = source
+	plan.Database = s.path.database
+	for i, warning := range plan.Warnings {
+		plan.Warnings[i] = s.path.readable(warning)
+	}
 	plan.SchemaVersion = s.Version
 	plan.UsesTimeZone = r.zoneUsed
 	plan.Volatile = r.volatile
@@ -80,6 +90,9 @@ func (p *parser) statement() statement {
 	}
 	if p.isOp("(") {
 		return p.selectStatement(p.query())
+	}
+	if s := p.namespaceStatement(); s != nil {
+		return s
 	}
 	if p.tok.kind == tokWord {
 		switch word := p.tok.text; word {

@@ -190,7 +190,9 @@ func (l *UserTypes) nameTypes(text, schema string) string {
 		name := "???"
 		if oid, err := strconv.ParseUint(number, 10, 32); err == nil {
 			if t := l.Of(uint32(oid)); t != nil {
-				name = schema + QuoteIdentifier(t.Name)
+				if name = Qualified(t.Name); schema == "" {
+					name = strings.TrimPrefix(name, SchemaMark)
+				}
 			}
 		}
 		text = before + name + after
@@ -212,7 +214,7 @@ func (l *UserTypes) columnName(name string) string {
 	if number, marked := strings.CutPrefix(name, pgtype.TypeMark); marked {
 		oid, _ := strconv.ParseUint(strings.TrimSuffix(number, pgtype.TypeMark), 10, 32)
 		if t := l.Of(uint32(oid)); t != nil {
-			return t.Name
+			return BareName(t.Name)
 		}
 	}
 	return name

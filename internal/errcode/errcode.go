@@ -66,6 +66,9 @@ const (
 	DuplicateObject              Code = "42710"
 	DuplicateCursor              Code = "42P03"
 	DuplicatePreparedStatement   Code = "42P05"
+	DuplicateDatabase            Code = "42P04"
+	InvalidSchemaDefinition      Code = "42P15"
+	ReservedName                 Code = "42939"
 	DuplicateSchema              Code = "42P06"
 	DuplicateTable               Code = "42P07"
 	GroupingError                Code = "42803"
@@ -90,6 +93,7 @@ const (
 	ProgramLimitExceeded         Code = "54000"
 	StatementTooComplex          Code = "54001"
 	TooManyColumns               Code = "54011"
+	ObjectInUse                  Code = "55006"
 	ObjectNotInPrerequisiteState Code = "55000"
 	CantChangeRuntimeParam       Code = "55P02"
 	LockNotAvailable             Code = "55P03"
@@ -112,6 +116,7 @@ type Error struct {
 	Position int    // of a character in the statement's text, from 1; 0: none
 	Context  string // where in other text than the statement; "" or lines
 	// The object of a constraint violation; "" if not known.
+	Schema                              string
 	Table, Column, Constraint, DataType string
 	// Routine is PostgreSQL's function that reports the error, where clients look at it; otherwise "".
 	Routine string

@@ -3,6 +3,7 @@ package catalog
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -36,15 +37,15 @@ type Database struct {
 // created numbers the databases of this process.
 var created atomic.Int64
 
-// Create makes the catalogue of a schema. objects are all rows of sqlite_schema. Meanwhile, comments is called on another
+// Create makes the catalogue of a database. objects are all rows of sqlite_schema. Meanwhile, comments is called on another
 // goroutine: its reader may have to load the new schema first, which takes long with many tables.
-func Create(schema *sqlplan.Schema, objects []Object, comments func() ([]Comment, error)) (*Database, error) {
+func Create(schema *sqlplan.Schema, database uint32, objects []Object, comments func() ([]Comment, error)) (*Database, error) {
 	d := &Database{name: fmt.Sprintf("/quorate-catalog-%d", created.Add(1))}
 	var err error
 	if d.db, err = sqlite.Open(d.name, sqlite.Memory); err != nil {
 		return nil, err
 	}
-	f := &filler{db: d.db, schema: schema, statements: make(map[string]*sqlite.Stmt)}
+	f := &filler{db: d.db, schema: schema.Within(database), database: database, statements: make(map[string]*sqlite.Stmt)}
 	if err := f.fill(objects, comments); err != nil {
 		d.Close()
 		return nil, fmt.Errorf("catalog: %w", err)
@@ -62,6 +63,7 @@ func (d *Database) Close() error { return d.db.Close() }
 type filler struct {
 	db         *sqlite.Conn
 	schema     *sqlplan.Schema
+	database   uint32
 	statements map[string]*sqlite.Stmt // by table and columns
 	types      map[uint32]layout
 	classes    map[uint32]int64      // the operator class of a type's indexes
@@ -112,24 +114,25 @@ func (f *filler) fillTables(objects []Object) error {
 	f.readTypes()
 	f.readOperators()
 	f.userRelations(objects)
+	f.namespaces()
 	f.derive()
 	return f.err
 }
 
 // comments inserts the comments.
 func (f *filler) comments(list []Comment) {
-	public := "standard public schema"
+	public := f.schema.Namespaces.Named(f.database, "public")
 	for _, c := range list {
 		switch of, ok := f.described[Comment{Relation: sqlplan.FoldName(c.Relation), Type: c.Type, Name: c.Name}]; {
-		case c.Type == "database":
-			f.insert("pg_shdescription", "objoid, classoid, description", value.Int(databaseOID), value.Int(pgDatabaseOID), value.String(c.Text))
-		case c.Type == "schema":
-			public = c.Text
+		case c.Type == "database" && f.schema.Namespaces.Keyed(c.Name) != nil:
+			f.insert("pg_shdescription", "objoid, classoid, description", value.Int(int64(f.schema.Namespaces.Keyed(c.Name).OID)), value.Int(pgDatabaseOID), value.String(c.Text))
 		case ok:
 			f.comment(of, c.Text)
 		}
 	}
-	f.comment(described{pgNamespaceOID, publicOID, 0}, public)
+	if public != nil && !slices.ContainsFunc(list, func(c Comment) bool { return c.Type == "schema" && c.Name == public.Key }) {
+		f.comment(described{pgNamespaceOID, int64(public.OID), 0}, "standard public schema")
+	}
 }
 
 func (f *filler) comment(of described, text string) {

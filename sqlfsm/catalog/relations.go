@@ -2,7 +2,6 @@ package catalog
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/sqlplan"
@@ -13,14 +12,13 @@ import (
 // The object ids of PostgreSQL that rows refer to.
 const (
 	ownerOID             = 10 // the bootstrap superuser
-	publicOID            = 2200
+	publicOID            = sqlplan.PublicOID
 	pgCatalogOID         = 11
 	pgClassOID           = 1259
 	pgAttrdefOID         = 2604
 	pgConstraintOID      = 2606
 	pgNamespaceOID       = 2615
 	pgDatabaseOID        = 1262
-	databaseOID          = 5
 	pgTriggerOID         = 2620
 	pgRewriteOID         = 2618
 	informationSchemaOID = 13207
@@ -84,22 +82,6 @@ func (f *filler) readTypes() {
 	f.query("SELECT oid, typlen, typbyval, typalign, typstorage, typcollation FROM pg_type", func(row []value.Value) {
 		f.types[uint32(row[0].Int())] = layout{row[1], row[2], row[3].Clone(), row[4].Clone(), row[5]}
 	})
-}
-
-// hidden reports whether a relation is not the user's: one of Quorate's or SQLite's, or a part of a full text index.
-func (f *filler) hidden(r *sqlplan.Relation) bool {
-	name := strings.ToLower(r.Name)
-	if strings.HasPrefix(name, "_quorate_") || strings.HasPrefix(name, "sqlite_") {
-		return true
-	}
-	for _, suffix := range []string{"_data", "_idx", "_content", "_docsize", "_config"} {
-		if index, ok := strings.CutSuffix(name, suffix); ok && r.Kind == sqlplan.Table {
-			if of := f.schema.Relations[index]; of != nil && of.Kind == sqlplan.VirtualTable {
-				return true
-			}
-		}
-	}
-	return false
 }
 
 // columnType returns the type to show for a column: text for one that was declared without a type.

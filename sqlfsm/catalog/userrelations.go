@@ -27,7 +27,7 @@ func (f *filler) userRelations(objects []Object) {
 	relations := slices.Clone(objects)
 	relations = slices.DeleteFunc(relations, func(o Object) bool {
 		r := f.schema.Relations[sqlplan.FoldName(o.Name)]
-		return o.Trigger || r == nil || r.Kind == sqlplan.Index || f.hidden(r)
+		return o.Trigger || r == nil || r.Kind == sqlplan.Index || f.schema.Hidden(r)
 	})
 	definitions := f.define(relations)
 	for i := range relations {
@@ -164,7 +164,7 @@ func (f *filler) columns(t *table) int {
 		switch {
 		case c.Identity && t.def.Serial:
 			name, sequence := f.sequence(t, c, n, "a")
-			next := "nextval('" + sqlplan.SchemaMark + strings.ReplaceAll(sqlplan.QuoteIdentifier(name), "'", "''") + "'::regclass)"
+			next := "nextval('" + strings.ReplaceAll(sqlplan.Qualified(name), "'", "''") + "'::regclass)"
 			def, hasDefault = sqlplan.Text{Plain: next, Pretty: next}, true
 			f.depends(pgAttrdefOID, 1<<31-f.defaults-1, sequence, 0, "n")
 		case c.Identity:
@@ -186,9 +186,9 @@ func (f *filler) columns(t *table) int {
 
 // sequence inserts a sequence for a column that SQLite numbers, and returns its name and id. kind is that of pg_depend.
 func (f *filler) sequence(t *table, c *sqlplan.Column, number int, kind string) (name string, oid int64) {
-	name = sqlplan.ObjectName(t.Name, c.Name, "seq")
+	name = f.schema.Namespaces.Of(t.Name).Stored(sqlplan.ObjectName(t.Name, c.Name, "seq"))
 	for i := 1; f.schema.Relations[sqlplan.FoldName(name)] != nil; i++ {
-		name = sqlplan.ObjectName(t.Name, c.Name, "seq"+strconv.Itoa(i))
+		name = f.schema.Namespaces.Of(t.Name).Stored(sqlplan.ObjectName(t.Name, c.Name, "seq"+strconv.Itoa(i)))
 	}
 	oid = f.ownOID(t, sequencePlace, true)
 	most := int64(math.MaxInt64)
@@ -316,7 +316,7 @@ func primaryKey(r *sqlplan.Relation) []string {
 // foreignKey returns the definition of a foreign key.
 func foreignKey(c *sqlplan.Constraint, other *sqlplan.Relation) string {
 	actions := map[byte]string{'c': "CASCADE", 'r': "RESTRICT", 'n': "SET NULL", 'd': "SET DEFAULT"}
-	s := "FOREIGN KEY (" + names(c.Columns) + ") REFERENCES " + sqlplan.SchemaMark + sqlplan.QuoteIdentifier(other.Name) + "(" + names(c.References) + ")"
+	s := "FOREIGN KEY (" + names(c.Columns) + ") REFERENCES " + sqlplan.Qualified(other.Name) + "(" + names(c.References) + ")"
 	if a := actions[c.OnUpdate]; a != "" {
 		s += " ON UPDATE " + a
 	}
@@ -404,13 +404,13 @@ func (f *filler) index(t *table, oid int64, name, storage string, def sqlplan.In
 	create += "INDEX " + sqlplan.QuoteIdentifier(name) + " ON "
 	keys := len(def.Keys) - def.Included
 	using := func(columns []string) string {
-		text := sqlplan.QuoteIdentifier(t.Name) + " USING " + def.Method + " (" + strings.Join(columns[:keys], ", ") + ")"
+		text := " USING " + def.Method + " (" + strings.Join(columns[:keys], ", ") + ")"
 		if def.Included > 0 {
 			text += " INCLUDE (" + strings.Join(columns[keys:], ", ") + ")"
 		}
 		return text
 	}
-	whole := sqlplan.Text{Plain: create + "public." + using(plain), Pretty: create + using(pretty)}
+	whole := sqlplan.Text{Plain: create + f.schema.Namespaces.FullName(t.Name) + using(plain), Pretty: create + sqlplan.Qualified(t.Name) + using(pretty)}
 	var predicate value.Value
 	if def.Where != (sqlplan.Text{}) {
 		predicate = texts(def.Where)
@@ -445,7 +445,7 @@ func (f *filler) trigger(t *table, o *Object) {
 		head += " OF " + names(def.Columns)
 	}
 	rest := " FOR EACH ROW "
-	whole := sqlplan.Text{Plain: head + " ON public." + sqlplan.QuoteIdentifier(t.Name) + rest, Pretty: head + " ON " + sqlplan.QuoteIdentifier(t.Name) + rest}
+	whole := sqlplan.Text{Plain: head + " ON " + f.schema.Namespaces.FullName(t.Name) + rest, Pretty: head + " ON " + sqlplan.Qualified(t.Name) + rest}
 	var condition value.Value
 	if def.When != (sqlplan.Text{}) {
 		condition = texts(def.When)

@@ -3,17 +3,23 @@
 
 -- Names of objects.
 
+CREATE FUNCTION quorate_schema_prefix(oid) RETURNS text
+RETURN (SELECT quote_ident(n.nspname) || '.' FROM pg_catalog.pg_namespace n WHERE n.oid = $1);
+
+-- Whether [schema.]name can mean an object of a schema.
+CREATE FUNCTION quorate_searches(text, oid) RETURNS boolean
+RETURN CASE WHEN quorate_name_part($1, 2) IS NULL THEN quorate_path_place($2) IS NOT NULL ELSE (
+  SELECT n.nspname = coalesce(nullif(quorate_name_part($1, 2), 'pg_temp'), quorate_temp_schema()) FROM pg_catalog.pg_namespace n WHERE n.oid = $2) END;
+
 CREATE FUNCTION regclassout(regclass) RETURNS text
 RETURN CASE WHEN $1::oid = 0 THEN '-' ELSE coalesce((
-  SELECT CASE WHEN c.relnamespace = 13207 THEN 'information_schema.' WHEN c.relnamespace = 2200 AND NOT quorate_public_visible() THEN 'public.' ELSE '' END
-    || quote_ident(c.relname)
+  SELECT CASE WHEN pg_table_is_visible(c.oid) THEN '' ELSE quorate_schema_prefix(c.relnamespace) END || quote_ident(c.relname)
   FROM pg_catalog.pg_class c WHERE c.oid = $1::oid), $1::oid::text) END;
 
 CREATE FUNCTION to_regclass(text) RETURNS regclass
 RETURN coalesce(quorate_oid($1), (
-  SELECT c.oid FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
-  WHERE c.relname = quorate_name_part($1, 1) AND coalesce(n.nspname = quorate_name_part($1, 2), n.oid <> 13207)
-  ORDER BY n.oid DESC LIMIT 1));
+  SELECT c.oid FROM pg_catalog.pg_class c WHERE c.relname = quorate_name_part($1, 1) AND quorate_searches($1, c.relnamespace)
+  ORDER BY c.relnamespace = 11, quorate_path_place(c.relnamespace) LIMIT 1));
 
 CREATE FUNCTION regclassin(text) RETURNS regclass
 RETURN coalesce(to_regclass($1)::oid, quorate_missing('relation', $1));
@@ -112,7 +118,8 @@ RETURN coalesce(quorate_type_oid($1), quorate_user_type($1), (
 CREATE FUNCTION quorate_user_type(text) RETURNS oid
 RETURN (SELECT CASE WHEN $1 LIKE '%[]' THEN t.typarray ELSE t.oid END FROM pg_catalog.pg_type t
   WHERE t.typname = quorate_name_part(rtrim($1, '[]'), 1) AND t.typnamespace <> 11
-    AND t.typnamespace = 2200 AND coalesce(quorate_name_part(rtrim($1, '[]'), 2) = 'public', true) LIMIT 1);
+    AND quorate_searches(rtrim($1, '[]'), t.typnamespace)
+  ORDER BY quorate_path_place(t.typnamespace) LIMIT 1);
 
 CREATE FUNCTION regtypein(text) RETURNS regtype
 RETURN coalesce(to_regtype($1)::oid, quorate_missing('type', $1))::regtype;
@@ -131,16 +138,22 @@ CREATE FUNCTION pg_get_userbyid(oid) RETURNS name
 RETURN CASE $1 WHEN 10 THEN current_user
   ELSE coalesce((SELECT a.rolname::text FROM pg_catalog.pg_authid a WHERE a.oid = $1 LIMIT 1), 'unknown (OID=' || $1::text || ')') END;
 
--- Visibility: public is the only schema that the search path may lack.
+-- An object is visible if its schema is in the search path, and no earlier one has an object of its name.
 
 CREATE FUNCTION pg_table_is_visible(oid) RETURNS boolean
-RETURN (SELECT c.relnamespace = 11 OR c.relnamespace = 2200 AND quorate_public_visible() FROM pg_catalog.pg_class c WHERE c.oid = $1);
+RETURN (SELECT quorate_path_place(c.relnamespace) IS NOT NULL AND NOT EXISTS (SELECT 1 FROM pg_catalog.pg_class o
+    WHERE o.relname = c.relname AND quorate_path_place(o.relnamespace) < quorate_path_place(c.relnamespace))
+  FROM pg_catalog.pg_class c WHERE c.oid = $1);
 
 CREATE FUNCTION pg_type_is_visible(oid) RETURNS boolean
-RETURN (SELECT t.typnamespace = 11 OR t.typnamespace = 2200 AND quorate_public_visible() FROM pg_catalog.pg_type t WHERE t.oid = $1);
+RETURN (SELECT quorate_path_place(t.typnamespace) IS NOT NULL AND NOT EXISTS (SELECT 1 FROM pg_catalog.pg_type o
+    WHERE o.typname = t.typname AND o.typnamespace <> 11 AND quorate_path_place(o.typnamespace) < quorate_path_place(t.typnamespace))
+  FROM pg_catalog.pg_type t WHERE t.oid = $1);
 
 CREATE FUNCTION pg_function_is_visible(oid) RETURNS boolean
-RETURN (SELECT p.pronamespace = 11 OR p.pronamespace = 2200 AND quorate_public_visible() FROM pg_catalog.pg_proc p WHERE p.oid = $1);
+RETURN (SELECT quorate_path_place(p.pronamespace) IS NOT NULL AND NOT EXISTS (SELECT 1 FROM pg_catalog.pg_proc o
+    WHERE o.proname = p.proname AND o.proargtypes::text = p.proargtypes::text AND quorate_path_place(o.pronamespace) < quorate_path_place(p.pronamespace))
+  FROM pg_catalog.pg_proc p WHERE p.oid = $1);
 
 CREATE FUNCTION pg_operator_is_visible(oid) RETURNS boolean
 RETURN (SELECT true FROM pg_catalog.pg_operator o WHERE o.oid = $1);
@@ -173,7 +186,7 @@ CREATE FUNCTION pg_ts_template_is_visible(oid) RETURNS boolean
 RETURN NULL;
 
 CREATE FUNCTION current_schemas(boolean) RETURNS name[]
-RETURN CASE WHEN $1 THEN ARRAY['pg_catalog'] ELSE ARRAY[]::text[] END || CASE WHEN quorate_public_visible() THEN ARRAY['public'] ELSE ARRAY[]::text[] END;
+RETURN CASE WHEN $1 THEN quorate_visible_schemas() ELSE quorate_listed_schemas() END;
 
 -- Definitions. The tables have them as arrays of the plain and the pretty form.
 
@@ -185,7 +198,7 @@ RETURN quorate_qualify(CASE WHEN $3 THEN $1::text::json ->> 1 ELSE $1::text::jso
 
 -- Where a table's name needs its schema if that is not in the search path, they have the character 1.
 CREATE FUNCTION quorate_qualify(text) RETURNS text
-RETURN replace($1, chr(1), CASE WHEN quorate_public_visible() THEN '' ELSE 'public.' END);
+RETURN quorate_qualify_by($1, quorate_qualifiers());
 
 CREATE FUNCTION pg_get_constraintdef(oid) RETURNS text
 RETURN (SELECT quorate_qualify(c.quorate_definition[1]) FROM pg_catalog.pg_constraint c WHERE c.oid = $1);
@@ -194,10 +207,10 @@ CREATE FUNCTION pg_get_constraintdef(oid, boolean) RETURNS text
 RETURN (SELECT quorate_qualify(c.quorate_definition[CASE WHEN $2 THEN 2 ELSE 1 END]) FROM pg_catalog.pg_constraint c WHERE c.oid = $1);
 
 CREATE FUNCTION pg_get_indexdef(oid) RETURNS text
-RETURN (SELECT i.quorate_definition[1] FROM pg_catalog.pg_index i WHERE i.indexrelid = $1);
+RETURN (SELECT quorate_qualify(i.quorate_definition[1]) FROM pg_catalog.pg_index i WHERE i.indexrelid = $1);
 
 CREATE FUNCTION pg_get_indexdef(oid, int4, boolean) RETURNS text
-RETURN (SELECT CASE WHEN $2 = 0 THEN i.quorate_definition[CASE WHEN $3 THEN 2 ELSE 1 END]
+RETURN (SELECT CASE WHEN $2 = 0 THEN quorate_qualify(i.quorate_definition[CASE WHEN $3 THEN 2 ELSE 1 END])
       WHEN $2 <= i.indnatts THEN coalesce(i.quorate_columns[CASE WHEN $3 THEN i.indnatts ELSE 0 END + $2], '') ELSE '' END
   FROM pg_catalog.pg_index i WHERE i.indexrelid = $1);
 
@@ -219,10 +232,10 @@ CREATE FUNCTION pg_get_viewdef(text, boolean) RETURNS text
 RETURN pg_get_viewdef($1::regclass::oid, $2);
 
 CREATE FUNCTION pg_get_triggerdef(oid) RETURNS text
-RETURN (SELECT t.quorate_definition[1] FROM pg_catalog.pg_trigger t WHERE t.oid = $1);
+RETURN (SELECT quorate_qualify(t.quorate_definition[1]) FROM pg_catalog.pg_trigger t WHERE t.oid = $1);
 
 CREATE FUNCTION pg_get_triggerdef(oid, boolean) RETURNS text
-RETURN (SELECT t.quorate_definition[CASE WHEN $2 THEN 2 ELSE 1 END] FROM pg_catalog.pg_trigger t WHERE t.oid = $1);
+RETURN (SELECT quorate_qualify(t.quorate_definition[CASE WHEN $2 THEN 2 ELSE 1 END]) FROM pg_catalog.pg_trigger t WHERE t.oid = $1);
 
 CREATE FUNCTION pg_get_ruledef(oid) RETURNS text
 RETURN NULL;
@@ -243,7 +256,7 @@ CREATE FUNCTION pg_get_statisticsobjdef_columns(oid) RETURNS text
 RETURN NULL;
 
 CREATE FUNCTION pg_get_serial_sequence(text, text) RETURNS text
-RETURN (SELECT 'public.' || quote_ident(s.relname)
+RETURN (SELECT quorate_schema_prefix(s.relnamespace) || quote_ident(s.relname)
   FROM pg_catalog.pg_depend d JOIN pg_catalog.pg_class s ON s.oid = d.objid AND s.relkind = 'S'
     JOIN pg_catalog.pg_attribute a ON a.attrelid = d.refobjid AND a.attnum = d.refobjsubid
   WHERE d.refobjid = $1::regclass::oid AND a.attname = $2 LIMIT 1);
@@ -369,7 +382,7 @@ CREATE FUNCTION pg_total_relation_size(regclass) RETURNS int8
 RETURN pg_table_size($1) + pg_indexes_size($1);
 
 CREATE FUNCTION pg_database_size(name) RETURNS int8
-RETURN CASE WHEN $1 = current_database() THEN quorate_database_bytes() END;
+RETURN CASE WHEN $1 IN (SELECT d.datname FROM pg_catalog.pg_database d) THEN quorate_database_bytes() END;
 
 CREATE FUNCTION pg_database_size(oid) RETURNS int8
 RETURN quorate_database_bytes();

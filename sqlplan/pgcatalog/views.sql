@@ -22,9 +22,6 @@ SELECT usename, usesysid, usecreatedb, usesuper, userepl, usebypassrls, '*******
 CREATE VIEW pg_catalog.pg_group AS
 SELECT rolname, oid, ARRAY[]::oid[] FROM pg_catalog.pg_authid WHERE NOT rolcanlogin;
 
-CREATE VIEW pg_catalog.pg_database AS
-SELECT 5, current_database(), 10, 6, 'c', false, true, -1, 0, 0, 1663, 'C', 'C', NULL, NULL, NULL;
-
 CREATE VIEW pg_catalog.pg_tables AS
 SELECT n.nspname, c.relname, pg_get_userbyid(c.relowner), NULL, c.relhasindex, c.relhasrules, c.relhastriggers, c.relrowsecurity
 FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
@@ -37,7 +34,7 @@ FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamesp
 WHERE c.relkind = 'v';
 
 CREATE VIEW pg_catalog.pg_indexes AS
-SELECT n.nspname, c.relname, i.relname, NULL, x.quorate_definition[1]
+SELECT n.nspname, c.relname, i.relname, NULL, quorate_qualify(x.quorate_definition[1])
 FROM pg_catalog.pg_index x JOIN pg_catalog.pg_class c ON c.oid = x.indrelid JOIN pg_catalog.pg_class i ON i.oid = x.indexrelid
   JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace;
 
@@ -52,10 +49,10 @@ SELECT c.oid, n.nspname, c.relname, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, NULL, NU
 FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace WHERE c.relkind = 'r';
 
 CREATE VIEW pg_catalog.pg_stat_user_tables AS
-SELECT * FROM pg_catalog.pg_stat_all_tables WHERE schemaname = 'public';
+SELECT * FROM pg_catalog.pg_stat_all_tables WHERE schemaname NOT IN ('pg_catalog', 'information_schema');
 
 CREATE VIEW pg_catalog.pg_stat_sys_tables AS
-SELECT * FROM pg_catalog.pg_stat_all_tables WHERE schemaname <> 'public';
+SELECT * FROM pg_catalog.pg_stat_all_tables WHERE schemaname IN ('pg_catalog', 'information_schema');
 
 CREATE VIEW pg_catalog.pg_stat_all_indexes AS
 SELECT c.oid, i.oid, n.nspname, c.relname, i.relname, 0, 0, 0
@@ -63,10 +60,10 @@ FROM pg_catalog.pg_index x JOIN pg_catalog.pg_class c ON c.oid = x.indrelid JOIN
   JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace;
 
 CREATE VIEW pg_catalog.pg_stat_user_indexes AS
-SELECT * FROM pg_catalog.pg_stat_all_indexes WHERE schemaname = 'public';
+SELECT * FROM pg_catalog.pg_stat_all_indexes WHERE schemaname NOT IN ('pg_catalog', 'information_schema');
 
 CREATE VIEW pg_catalog.pg_stat_sys_indexes AS
-SELECT * FROM pg_catalog.pg_stat_all_indexes WHERE schemaname <> 'public';
+SELECT * FROM pg_catalog.pg_stat_all_indexes WHERE schemaname IN ('pg_catalog', 'information_schema');
 
 -- The sessions of this node.
 

@@ -19,6 +19,7 @@ var catalogFunctions = []entry{
 	{"quorate_type_oid(text) oid", typeOID},
 	{"quorate_oid(text) oid", numericOID},
 	{"quorate_name_part(text, int4) text", namePart},
+	{"quorate_qualify_by(text, text) text", qualify},
 	{"quorate_missing(text, text) oid; volatile", missing},
 	{"quorate_refuse(text) text; volatile", refuse},
 }

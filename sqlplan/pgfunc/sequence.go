@@ -2,6 +2,7 @@ package pgfunc
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/internal/errcode"
@@ -33,6 +34,7 @@ var sequenceFunctions = []entry{
 	{"quorate_setval(text, int8, bool) int8 = setval; volatile level1", setval},
 	{"quorate_currval(text, text, text) int8 = currval; volatile null level1", currval},
 	{"quorate_lastval(text) int8 = lastval; volatile null level1", lastval},
+	{"quorate_stored_names(text, text) text = q_stored_names; level1", storedNames},
 	{"quorate_sequence(text) text = q_sequence; volatile level1", sequenceNamed},
 }
 
@@ -108,10 +110,12 @@ func currval(ctx Context, args []value.Value) (value.Value, error) {
 		}
 		key = found.Text()
 	default:
-		parts := splitName(args[1].Text())
-		for k, n := range session.Numbers {
-			if strings.EqualFold(n.Name, parts[len(parts)-1]) {
-				key = k
+		_, names := candidates(args[1].Text())
+		for _, name := range slices.Backward(names) {
+			for k, n := range session.Numbers {
+				if strings.EqualFold(n.Name, name) {
+					key = k
+				}
 			}
 		}
 	}
@@ -123,7 +127,8 @@ func currval(ctx Context, args []value.Value) (value.Value, error) {
 	if n, ok := session.Numbers[key]; ok {
 		return value.Int(n.Number), nil
 	}
-	return fail(errcode.ObjectNotInPrerequisiteState, "currval of sequence \"%s\" is not yet defined in this session", args[1].Text())
+	written, _ := candidates(args[1].Text())
+	return fail(errcode.ObjectNotInPrerequisiteState, "currval of sequence \"%s\" is not yet defined in this session", written)
 }
 
 // lastval implements lastval(session's numbers).
@@ -150,11 +155,15 @@ func sequenceNamed(ctx Context, args []value.Value) (value.Value, error) {
 	if args[0].Kind() == value.Integer {
 		key, err = s.Find("", args[0].Int())
 	} else {
-		parts := splitName(args[0].Text())
-		if len(parts) > 1 && parts[0] != "public" {
-			return fail(errcode.UndefinedTable, "relation \"%s\" does not exist", args[0].Text())
+		written, names := candidates(args[0].Text())
+		if len(names) == 0 {
+			return fail(errcode.UndefinedTable, "relation \"%s\" does not exist", written)
 		}
-		key, err = s.Find(parts[len(parts)-1], 0)
+		for _, name := range names {
+			if key, err = s.Find(name, 0); err == nil {
+				break
+			}
+		}
 	}
 	return value.String(key), err
 }
