@@ -380,7 +380,9 @@ func decodeParam(b []byte, t pgtype.Type, format formatCode, encoding *pgtype.En
 	case pgtype.HasBinary(t.OID):
 		v, err := pgtype.ParseBinary(t, b)
 		if err == nil && encoding.Released {
-			err = pgtype.CheckReleased(t, v)
+			if err = pgtype.CheckReleased(t, v); err == nil {
+				return pgtype.Inexact(t.OID, v)
+			}
 		}
 		return v, err
 	}

@@ -185,7 +185,7 @@ func (c *connection) register() error {
 			return err
 		}
 	}
-	return nil
+	return c.registerAggregates()
 }
 
 // call calls a function. A panic fails only the statement: functions are pure, so nothing is left in a half-changed state,

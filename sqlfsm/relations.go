@@ -150,6 +150,7 @@ func (d *describer) readColumns(r *sqlplan.Relation) error {
 			}
 			column.Type = pgtype.Type{OID: oid, Mod: int32(row[6].Int())}
 		}
+		column.Inexact = column.Type.OID == pgtype.Numeric && row[7].Text() != "TEXT"
 		r.Columns = append(r.Columns, column)
 	}, value.String(r.Name))
 }
@@ -177,7 +178,7 @@ func (d *describer) readViewTypes(r *sqlplan.Relation) {
 			table, column := s.Origin(i)
 			if from := d.schema.Relations[sqlplan.FoldName(table)]; from != nil {
 				if c := columnOf(from, column); c != nil {
-					r.Columns[i].Type = c.Type
+					r.Columns[i].Type, r.Columns[i].Inexact = c.Type, c.Inexact
 				}
 			}
 		}

@@ -171,7 +171,11 @@ func lockText(v value.Value) string {
 		}
 		return strconv.FormatFloat(v.Float(), 'g', -1, 64)
 	}
-	return strings.ToLower(strings.TrimRight(v.Text(), " "))
+	text := strings.ToLower(strings.TrimRight(v.Text(), " "))
+	if strings.Contains(text, ".") { // 1.50 equals 1.5
+		text = strings.TrimSuffix(strings.TrimRight(text, "0"), ".")
+	}
+	return text
 }
 
 // Met returns how many changes of rows the last statement has caused, with its triggers.

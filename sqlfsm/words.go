@@ -6,6 +6,7 @@ import (
 	"github.com/quorate/quorate/internal/errcode"
 	"github.com/quorate/quorate/internal/feature"
 	"github.com/quorate/quorate/internal/sqltext"
+	"github.com/quorate/quorate/sqlplan/pgfunc"
 )
 
 // checkWords returns a statement's first word. It refuses what SQLite does not ask the
@@ -26,6 +27,9 @@ func checkWords(sql string, c class, level *feature.Level) (first string, refuse
 	}
 	before, last := "", first
 	for word := s.Word(); word != ""; before, last, word = last, word, s.Word() {
+		if level != nil && *level < feature.ClockReset && strings.EqualFold(last, "COLLATE") && pgfunc.Collation(wordReference(&s)) != nil {
+			return first, errcode.Newf(errcode.UndefinedObject, `collation "%s" does not exist`, wordReference(&s)) // as on members of version 0.1.0
+		}
 		if !strings.EqualFold(word, "ROLLBACK") {
 			continue
 		}

@@ -27,6 +27,7 @@ func checkIntegrity(path string) error {
 		return err
 	}
 	defer db.Close()
+	db.SetCollations(func(name string) sqlite.Collation { return pgfunc.Collation(name) })
 	for _, f := range pgfunc.Implementations() {
 		err := db.CreateFunction(sqlite.Function{Name: f.Name, Args: f.Args, Deterministic: f.Deterministic,
 			Scalar: func(args []value.Value) (value.Value, error) { return f.Impl(noCommand{}, args) }})

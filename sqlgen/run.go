@@ -291,6 +291,9 @@ func bind(s *Statement, schema *sqlplan.Schema, zone string) (sqlplan.Bound, err
 	b := sqlplan.Bound{Plan: p}
 	for i, t := range p.Params {
 		v, err := paramValue(s, i, t)
+		if err == nil && schema.Level == feature.Released {
+			v, err = pgtype.Inexact(t.OID, v)
+		}
 		if err != nil {
 			return sqlplan.Bound{}, err
 		}

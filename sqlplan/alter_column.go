@@ -96,8 +96,17 @@ func (c *tableChange) changeType(a *alterAction, col *Column, d *declaredColumn)
 	if pgtype.ElementOf(to.OID) != 0 {
 		r.needsArrays(a.pos)
 	}
-	col.Type = to
-	d.typ = storageClass(to.OID)
+	inexact := col.Inexact
+	if inexact {
+		c.checkConversion(a.pos, col)
+	}
+	col.Type, col.Inexact = to, false
+	class, collation := col.storage()
+	if d.typ = class; collation != "" {
+		d.set("collate", "COLLATE "+collation)
+	} else if pgfunc.TypeCollation(from.OID) != "" {
+		d.set("collate", "")
+	}
 	d.set(typeCheckName, "")
 	if name, check := r.schema.Types.typeCheck(col.Name, to); name != "" {
 		d.parts = append(d.parts, declaredPart{word: "check", name: typeCheckName + name, text: "CHECK (" + check + ")"})
@@ -105,7 +114,7 @@ func (c *tableChange) changeType(a *alterAction, col *Column, d *declaredColumn)
 	c.types = append(c.types, TypeChange{Op: SetType, Relation: c.rel.Name, Column: col.Name, Type: to})
 	c.retype(a, col, d)
 	// Programs also write USING when it only repeats the column.
-	if ref, ok := value.(*columnRef); ok && ref.col != nil && sameName(ref.col.name, col.Name) && widens(from, to) {
+	if ref, ok := value.(*columnRef); ok && ref.col != nil && sameName(ref.col.name, col.Name) && widens(from, to) && !inexact {
 		return
 	}
 	value = r.assign(value, relationItem(c.next, c.next.Name), c.next.column(col.Name))
@@ -220,6 +229,7 @@ func (c *tableChange) addColumn(a *alterAction) {
 		r.needsArrays(d.pos)
 	}
 	c.next.Columns = append(c.next.Columns, Column{Name: d.name, Type: d.typ})
+	r.chooseForms(c.next, []columnDef{d}, nil)
 	col := &c.next.Columns[len(c.next.Columns)-1]
 	if d.serial = d.serial || slices.ContainsFunc(d.constraints, func(x constraint) bool { return x.kind == "IDENTITY" }); d.serial {
 		c.addSequence(&d, col)

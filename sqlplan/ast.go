@@ -22,7 +22,8 @@ type (
 	// constant is a literal. The type of a string is pgtype.Unknown until it is resolved.
 	constant struct {
 		node
-		val value.Value
+		val     value.Value
+		written string // of a numeric that was converted: see writtenNumber
 	}
 	param struct {
 		node
@@ -35,6 +36,7 @@ type (
 		schema        string // before the table, or ""
 		from          *rangeItem
 		col           *rangeColumn
+		unconverted   bool // it stays in the inexact form of numeric
 	}
 	// star is *, t.* or (x).*.
 	star struct {

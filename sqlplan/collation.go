@@ -1,6 +1,8 @@
 package sqlplan
 
 import (
+	"cmp"
+
 	"github.com/quorate/quorate/sqlplan/pgfunc"
 	"github.com/quorate/quorate/sqlplan/pgtype"
 )
@@ -9,6 +11,9 @@ import (
 
 // collation returns the name of a type's collation, "" if it needs none.
 func (r *resolver) collation(oid uint32) string {
+	if !r.hasDecimals() && oid == pgtype.Numeric {
+		return ""
+	}
 	if pgtype.IsEnum(oid) {
 		if t := r.schema.Types.Of(oid); t != nil {
 			return pgfunc.EnumCollation(t.Key)
@@ -21,8 +26,7 @@ func (r *resolver) collation(oid uint32) string {
 func (r *resolver) comparedBy(x expr, op string) expr {
 	oid := x.base().typ.OID
 	name := r.collation(oid)
-	equality := op == "=" || op == "<>" || op == "IS" || op == "IS NOT"
-	if name == "" || equality && !pgtype.Defined(oid).Folds {
+	if name == "" || isEquality(op) && pgtype.IsEnum(oid) {
 		return x
 	}
 	return &collated{node: *x.base(), x: x, collation: name}
@@ -36,7 +40,37 @@ func (r *resolver) sortBy(o *orderItem) {
 
 func (p *printer) collation(name string) {
 	if name != "" {
+		p.collations++
 		p.w(" COLLATE ")
 		p.name(name)
 	}
+}
+
+func isEquality(op string) bool { return op == "=" || op == "<>" || op == "IS" || op == "IS NOT" }
+
+// grouped writes an expression by which DISTINCT, GROUP BY or a set operation finds equal rows.
+func (p *printer) grouped(e expr) {
+	if name := pgfunc.GroupCollation(e.base().typ.OID); name != "" && p.decimals {
+		e = &collated{node: *e.base(), x: e, collation: name}
+	}
+	p.expr(e)
+}
+
+// ownCollation ends an expression that contains a COLLATE. SQLite would compare its result by that collation, even if it has another
+// type (https://sqlite.org/datatype3.html#assigning_collating_sequences_from_sql).
+func (p *printer) ownCollation(e expr) {
+	switch e.(type) {
+	case *caseExpr, *call, *emitCall, *storageCast:
+		if oid := e.base().typ.OID; storageClass(oid) == "TEXT" {
+			p.collation(cmp.Or(pgfunc.TypeCollation(oid), "binary"))
+		}
+	}
+}
+
+// storage returns the type and the collation with which SQLite's column is declared.
+func (c *Column) storage() (class, collation string) {
+	if c.Inexact {
+		return "ANY", ""
+	}
+	return storageClass(c.Type.OID), pgfunc.TypeCollation(c.Type.OID)
 }

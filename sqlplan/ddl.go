@@ -122,7 +122,7 @@ func storageClass(oid uint32) string {
 		return "REAL"
 	case pgtype.Bytea:
 		return "BLOB"
-	case pgtype.Numeric, 0:
+	case 0:
 		return "ANY"
 	}
 	return "TEXT"
@@ -233,6 +233,7 @@ func (r *resolver) newTable(s *createTable) *newTable {
 		t.relation.Columns = append(t.relation.Columns, Column{Name: d.name, Type: d.typ})
 	}
 	t.primaryKey()
+	r.chooseForms(t.relation, s.columns, s.constraints)
 	t.scope = &scope{items: []*rangeItem{relationItem(t.relation, t.relation.Name)}, clause: "check constraints", bare: true}
 	for i := range s.columns {
 		t.column(i)
@@ -609,6 +610,11 @@ func (r *resolver) createIndex(s *createIndex) *Plan {
 		c.x = r.expr(c.x, sc)
 		if r.err == nil && !isEmptyMethod(s.method) {
 			r.sortable(c.x)
+		}
+		if x := unconverted(c.x); x != nil {
+			c.x = x
+		} else if _, isColumn := c.x.(*columnRef); !isColumn {
+			c.x = r.comparedBy(c.x, "=")
 		}
 	}
 	if s.where != nil {

@@ -54,7 +54,9 @@ func (t *newTable) inlineKey(i int) *constraint {
 // column writes the definition of a column.
 func (p *printer) column(d *columnDef, c *Column, key *constraint) {
 	p.name(d.name)
-	p.w(" ", storageClass(c.Type.OID))
+	class, collation := c.storage()
+	p.w(" ", class)
+	p.collation(collation)
 	if key != nil {
 		p.constraintName(key)
 		p.w(" PRIMARY KEY")
@@ -74,7 +76,7 @@ func (p *printer) column(d *columnDef, c *Column, key *constraint) {
 		p.w(" ")
 		p.constraint(k)
 	}
-	p.typeCheck(d.name, c.Type)
+	p.typeCheck(c)
 }
 
 func (p *printer) constraintName(c *constraint) {
@@ -132,7 +134,7 @@ func (p *printer) constraint(c *constraint) {
 // (https://sqlite.org/lang_createtable.html#dfltval).
 func (p *printer) defaultExpr(x expr) {
 	if c, ok := x.(*constant); ok {
-		p.value(c.val)
+		p.expr(c)
 		return
 	}
 	p.w("(")
@@ -167,8 +169,11 @@ func (p *printer) reference(ref *reference) {
 // typeCheck writes the CHECK for what a type demands beyond its storage class. By the constraint's name the state
 // machine knows which error to report. Types such as bigint, text and timestamp need no CHECK: STRICT enforces the
 // storage class, and all values are converted before they reach SQLite.
-func (p *printer) typeCheck(column string, t pgtype.Type) {
-	name, check := p.types.typeCheck(column, t)
+func (p *printer) typeCheck(c *Column) {
+	name, check := p.types.typeCheck(c.Name, c.Type)
+	if c.Inexact {
+		name, check = numericCheck(quoteName(c.Name), c.Type)
+	}
 	if name != "" {
 		p.w(` CONSTRAINT "quorate `, name, `" CHECK (`, check, ")")
 	}
@@ -193,8 +198,7 @@ func (l *UserTypes) typeCheck(column string, t pgtype.Type) (name, check string)
 			length := strconv.Itoa(n)
 			return pgtype.InternalName(t.OID) + " " + length, "length(" + c + ") <= " + length
 		}
-	case pgtype.Numeric:
-		return numericCheck(c, t)
+
 	}
 	return "", ""
 }

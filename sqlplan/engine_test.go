@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/datadriven"
-
 	"github.com/quorate/quorate/internal/errcode"
+	"github.com/quorate/quorate/internal/feature"
 	"github.com/quorate/quorate/internal/sqlite"
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/sqlplan/pgfunc"
@@ -23,6 +23,7 @@ type engine struct {
 	sequences engineSequences
 	changes   pgfunc.Changes
 	types     *UserTypes
+	level     feature.Level
 }
 
 func (e *engine) Changes() *pgfunc.Changes { return &e.changes }
@@ -79,6 +80,11 @@ func newEngine(t testing.TB) *engine {
 			t.Fatal(err)
 		}
 	}
+	for _, a := range pgfunc.Aggregates() {
+		if err := db.CreateAggregate(sqlite.Aggregate{Name: a.Name, Args: a.Args, Window: a.Window, New: func() sqlite.Group { return a.Group(e) }}); err != nil {
+			t.Fatal(err)
+		}
+	}
 	for _, option := range []sqlite.Option{sqlite.DQSInDML, sqlite.DQSInDDL} {
 		if err := db.Configure(option, false); err != nil {
 			t.Fatal(err)
@@ -102,7 +108,7 @@ func (e *engine) run(schema **Schema, d *datadriven.TestData) string {
 			b.WriteString(err.Error())
 		}
 		*schema = (*schema).After(plan)
-		e.types = (*schema).Types
+		e.types, e.level = (*schema).Types, (*schema).Level
 	})
 	if shown == "" {
 		return "ok\n"
@@ -216,7 +222,7 @@ func (e *engine) args(plan *Plan, d *datadriven.TestData) ([]value.Value, error)
 			if pgtype.ElementOf(t.OID) != 0 {
 				text = strings.ReplaceAll(text, ";", ",") // commas separate the arguments
 			}
-			v, err := pgtype.ParseText(t, []byte(text), nil)
+			v, err := pgtype.ParseText(t, []byte(text), &pgtype.Encoding{Released: e.level == feature.Released})
 			if err == nil {
 				err = (&Schema{Types: e.types}).CheckLabels(t.OID, v)
 			}

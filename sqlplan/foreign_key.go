@@ -80,6 +80,9 @@ func (t *newTable) comparable(c *constraint, col *Column) {
 			return
 		}
 		x, y := t.relation.Columns[a].Type, target.Columns[b].Type
+		if x.OID == y.OID && t.relation.Columns[a].Inexact != target.Columns[b].Inexact {
+			t.r.mixedForms(c.pos)
+		}
 		if isInteger(x.OID) && isInteger(y.OID) || pgtype.CastOf(x.OID, y.OID) >= implicit {
 			continue
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/internal/errcode"
 	"github.com/quorate/quorate/internal/value"
+	"github.com/quorate/quorate/sqlplan/pgfunc"
 	"github.com/quorate/quorate/sqlplan/pgtype"
 )
 
@@ -275,7 +276,11 @@ func (p *parser) namedOperator(left expr, pos int) expr {
 func (p *parser) collation(left expr) expr {
 	p.advance()
 	pos := p.tok.pos
+	ours := p.stored && (p.is("binary") || pgfunc.Collation(p.tok.text) != nil)
 	p.collationName()
+	if ours {
+		return left
+	}
 	return &collate{node: node{pos: pos}, x: left}
 }
 
@@ -287,7 +292,10 @@ func (p *parser) prefix() expr {
 	at := node{pos: t.pos}
 	switch t.kind {
 	case tokString:
-		p.advance()
+		number := p.writtenNumber()
+		if p.advance(); number != nil {
+			return number
+		}
 		return &constant{node: node{t.pos, pgtype.Of(pgtype.Unknown)}, val: value.String(t.text)}
 	case tokBlob:
 		p.advance()
@@ -368,11 +376,7 @@ func (p *parser) numeric(pos int, text string) expr {
 	if err != nil {
 		p.stop(asError(err).At(position(p.src, pos)))
 	}
-	t := pgtype.Of(pgtype.Numeric)
-	if _, fraction, ok := strings.Cut(text, "."); ok && !strings.ContainsAny(fraction, "eE") {
-		t = numericOf(len(fraction))
-	}
-	return &constant{node: node{pos, t}, val: v}
+	return &constant{node: node{pos, pgtype.Of(pgtype.Numeric)}, val: v}
 }
 
 // parenthesis reads (expr), (query) or a row.

@@ -17,6 +17,11 @@ type printer struct {
 	refs     *references // if set, they are collected
 	notes    *notes      // of the RETURNING that is written
 	types    *UserTypes  // of the schema
+
+	decimals   bool // numerics have the exact form (decimal.go)
+	stored     bool // a definition is written
+	collations int  // counts the COLLATEs that were written
+	merging    int  // depth of the set operations that compare rows
 }
 
 func (p *printer) w(parts ...string) {
@@ -113,9 +118,16 @@ func (p *printer) operand(e expr) {
 }
 
 func (p *printer) expr(e expr) {
-	if p.noted(e) {
+	if e == nil || p.noted(e) || p.decimal(e) {
 		return
 	}
+	before := p.collations
+	if p.node(e); p.collations > before {
+		p.ownCollation(e)
+	}
+}
+
+func (p *printer) node(e expr) {
 	switch x := e.(type) {
 	case *constant:
 		p.value(x.val)
@@ -378,7 +390,11 @@ func (p *printer) call(x *call) {
 	case x.distinct:
 		p.w("DISTINCT ")
 	}
-	p.list(x.args)
+	if x.distinct {
+		writeList(p, x.args, p.grouped)
+	} else {
+		p.list(x.args)
+	}
 	if x.order != nil {
 		p.w(" ORDER BY ")
 		p.orderItems(x.order)
@@ -408,7 +424,7 @@ func (p *printer) window(w *window) {
 	}
 	if w.partition != nil {
 		p.w(sep, "PARTITION BY ")
-		p.list(w.partition)
+		writeList(p, w.partition, p.grouped)
 		sep = " "
 	}
 	if w.order != nil {

@@ -21,6 +21,10 @@ func (p *printer) query(q *query, aliases bool) {
 	case q.core != nil:
 		p.core(q, aliases)
 	case q.set != nil:
+		if !q.set.all {
+			p.merging++
+			defer func() { p.merging-- }()
+		}
 		p.setOperand(q.set.left, true, aliases)
 		p.w(" ", q.set.op)
 		if q.set.all {
@@ -38,7 +42,7 @@ func (p *printer) query(q *query, aliases bool) {
 	}
 	if q.order != nil {
 		p.w(" ORDER BY ")
-		p.orderItems(q.order)
+		p.orderItems(p.storedOrder(q))
 	}
 	p.limits(q)
 }
@@ -152,7 +156,11 @@ func (p *printer) setOperand(q *query, left, aliases bool) {
 func (p *printer) rows(rows [][]expr) {
 	writeList(p, rows, func(row []expr) {
 		p.w("(")
-		p.list(row)
+		if p.merging > 0 {
+			writeList(p, row, p.grouped)
+		} else {
+			p.list(row)
+		}
 		p.w(")")
 	})
 }
@@ -196,9 +204,13 @@ func (p *printer) core(q *query, aliases bool) {
 		if i > 0 {
 			p.w(", ")
 		}
-		p.expr(item.x)
+		if c.distinct || p.merging > 0 {
+			p.grouped(item.x)
+		} else {
+			p.expr(item.x)
+		}
 		if aliases && i < len(q.cols) {
-			if ref, ok := item.x.(*columnRef); !ok || ref.col == nil || ref.col.set != nil || ref.col.emit != q.cols[i].emit {
+			if ref, ok := item.x.(*columnRef); !ok || ref.col == nil || ref.col.set != nil || ref.col.inexact && p.decimals || ref.col.emit != q.cols[i].emit {
 				p.w(" AS ")
 				p.name(q.cols[i].emit)
 			}
@@ -236,7 +248,7 @@ func (p *printer) groups(list []expr) {
 			p.w(", NULL)")
 			return
 		}
-		p.expr(e)
+		p.grouped(e)
 	})
 }
 

@@ -29,6 +29,9 @@ func (r *resolver) inArray(x *in, sc *scope) expr {
 			return x
 		}
 	}
+	if e := r.inNumbers(x, element); e != nil {
+		return e
+	}
 	pos := array.base().pos
 	pair := []expr{x.x, &columnRef{node: node{pos, pgtype.Of(element)}}}
 	common := r.comparable(pair, x.pos, "=")
@@ -186,6 +189,5 @@ func hasKey(t pgtype.Type, op string) bool {
 	if t.OID == pgtype.Interval {
 		return true
 	}
-	equality := slices.Contains([]string{"=", "<>", "IS", "IS NOT"}, op)
-	return pgtype.ElementOf(t.OID) != 0 && !(equality && pgtype.SameStored(t.OID))
+	return pgtype.ElementOf(t.OID) != 0 && !(isEquality(op) && pgtype.SameStored(t.OID))
 }

@@ -66,7 +66,7 @@ func (r *resolver) call(x *call, sc *scope) expr {
 		r.aggregateClauses(x, f, sc)
 		return r.implementation(x, own)
 	}
-	return r.applyFunction(x, f, sc)
+	return r.atLevel(r.applyFunction(x, f, sc), f)
 }
 
 // isOwn reports whether a function is only for the planner's own SQL.
@@ -221,6 +221,11 @@ func (r *resolver) unifyCall(x *call) expr {
 	what := strings.ToUpper(x.name)
 	if x.name == "nullif" {
 		pair := []expr{x.args[0], x.args[1]}
+		if t, _ := commonType(typesOf(pair)); t.OID == pgtype.Numeric && r.hasDecimals() {
+			r.unify(pair, what)
+			x.args, x.typ, x.emit = []expr{r.comparedBy(pair[0], "="), pair[1]}, pair[0].base().typ, "nullif"
+			return x
+		}
 		if t := r.comparable(pair, x.pos, "="); hasKey(t, "=") {
 			r.unsupported(x.pos, "NULLIF of %s", formatType(t))
 		}
@@ -442,7 +447,7 @@ func (r *resolver) applyFunction(x *call, f *pgfunc.Function, sc *scope) expr {
 		case pgtype.AnyElement:
 			want = element
 		}
-		if _, scaled := scaleOf(a); scaled && f.TypeArgs && f.Result == pgtype.Text && a.base().typ.OID == pgtype.Numeric {
+		if _, scaled := scaleOf(a); scaled && !r.hasDecimals() && f.TypeArgs && f.Result == pgtype.Text && a.base().typ.OID == pgtype.Numeric {
 			x.args[i] = r.coerce(a, pgtype.Of(pgtype.Text), explicit) // keeps trailing zeros
 			continue
 		}
@@ -450,6 +455,8 @@ func (r *resolver) applyFunction(x *call, f *pgfunc.Function, sc *scope) expr {
 			x.args[i] = r.coerce(a, pgtype.Of(want), implicit)
 			continue
 		}
+		a = r.anyArgument(a, f, result.OID)
+		x.args[i] = a
 		if a.base().typ.OID == pgtype.Unknown {
 			if _, isParam := a.(*param); !isParam {
 				x.args[i] = r.coerce(a, pgtype.Of(pgtype.Text), implicit)
@@ -463,12 +470,16 @@ func (r *resolver) applyFunction(x *call, f *pgfunc.Function, sc *scope) expr {
 		result = pgtype.Of(pgtype.Text)
 	}
 	x.typ = result
-	x.typ = scaledCall(x)
-	x.emit = f.SQLite
+	if !r.hasDecimals() {
+		x.typ = scaledCall(x)
+	}
+	if x.emit = f.SQLite; x.over != nil {
+		x.emit = pgfunc.WindowName(x.emit)
+	}
 	if x.emit == "" {
 		x.emit = f.Name
 	}
-	if x.name == "min" || x.name == "max" {
+	if (x.name == "min" || x.name == "max") && f.Result == pgtype.Any {
 		r.orderable(x)
 		x.args[0] = r.comparedBy(x.args[0], "<")
 	}
@@ -532,7 +543,7 @@ func (r *resolver) aggregateResult(x *call) expr {
 	case (x.name == "min" || x.name == "max") && pgtype.ElementOf(x.typ.OID) != 0:
 		x.emit = "json_group_array"
 		return &emitCall{node: x.node, name: "q_array_" + x.name, args: []expr{x, integer(x.pos, int64(x.typ.OID))}}
-	case (x.name == "sum" || x.name == "avg") && len(x.args) == 1 && x.args[0].base().typ.OID == pgtype.Numeric:
+	case (x.name == "sum" || x.name == "avg") && !r.hasDecimals() && len(x.args) == 1 && x.args[0].base().typ.OID == pgtype.Numeric:
 		x.emit = "json_group_array"
 		return &emitCall{node: x.node, name: "q_numeric_" + x.name, args: []expr{x}}
 	}
@@ -638,6 +649,9 @@ func (r *resolver) window(w *window, sc *scope) {
 	for _, b := range []*frameBound{&w.frame.start, &w.frame.end} {
 		if b.offset == nil {
 			continue
+		}
+		if w.frame.unit == "RANGE" && len(w.order) == 1 && r.isDecimal(w.order[0].x) { // SQLite adds the offset
+			w.order[0].x = r.forSQLite(w.order[0].x)
 		}
 		b.offset = r.expr(b.offset, sc)
 		if t := b.offset.base().typ.OID; t != pgtype.Unknown && numberRank(t) == 0 {

@@ -64,19 +64,22 @@ func (r *resolver) assign(e expr, item *rangeItem, column int) expr {
 	// In commands to a full text index, rank can hold an operand of any type.
 	if to.OID == 0 || rel.Kind == VirtualTable && c.Hidden && c.Name == "rank" {
 		r.untyped([]expr{e})
-		return e
+		return r.forSQLite(e)
 	}
 	if from := e.base().typ; pgtype.CastOf(from.OID, to.OID) < assigned {
 		r.fail(e.base().pos, errcode.DatatypeMismatch, "column \"%s\" is of type %s but expression is of type %s", c.Name, formatType(to), formatType(from)).
 			WithHint("You will need to rewrite or cast the expression.")
 		return e
 	}
+	calculated := isCalculated(e)
 	if e.base().typ.OID == 0 { // from a column without a type: convert the value that it holds
 		e = r.castCall(e, e.base().typ, to, assigned)
 	} else {
 		e = r.coerce(e, to, assigned)
 	}
 	switch {
+	case c.Inexact:
+		return r.toInexact(e, calculated)
 	case rel.RowidAlias() == column:
 		return r.notNullKey(e, rel, c)
 	case rel.integerKey() == column && isNullConstant(e):

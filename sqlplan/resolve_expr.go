@@ -16,6 +16,9 @@ func (r *resolver) expr(e expr, sc *scope) expr {
 	if r.err != nil {
 		return e
 	}
+	if x, ok := e.(*constant); ok {
+		return r.literal(x)
+	}
 	if t := e.base().typ.OID; t != 0 && t != pgtype.Unknown {
 		return e // a constant, or already resolved
 	}
@@ -181,6 +184,9 @@ func (r *resolver) prefix(x *unary) expr {
 			WithHint("No operator matches the given name and argument type. You might need to add an explicit type cast.")
 	}
 	x.typ = pgtype.Type{OID: t.OID, Mod: -1}
+	if x.op == "-" && r.isDecimal(x) {
+		return &emitCall{node: x.node, name: "q_decimal_neg", args: []expr{x.x}}
+	}
 	if x.op == "-" && isInteger(t.OID) {
 		return &emitCall{node: node{x.pos, x.typ}, name: "q_neg", args: []expr{x.x}}
 	}
@@ -375,8 +381,14 @@ func (r *resolver) comparable(list []expr, pos int, op string) pgtype.Type {
 		r.affinity = r.affinity || slices.ContainsFunc(list, fromQuery)
 		return t
 	}
+	decimals := slices.ContainsFunc(list, r.isDecimal)
+	if decimals && isFloat(t.OID) {
+		t.OID = pgtype.Float8
+	} else if decimals && r.compareNumbers(list, op) {
+		return t
+	}
 	for i, e := range list {
-		if u := e.base().typ; numberRank(u.OID) > 0 && numberRank(t.OID) > 0 {
+		if u := e.base().typ; numberRank(u.OID) > 0 && numberRank(t.OID) > 0 && !decimals {
 			continue // SQLite compares integers and doubles by value
 		}
 		if list[i] = r.coerce(e, pgtype.Of(t.OID), implicit); hasKey(t, op) {
@@ -451,7 +463,8 @@ func withoutKey(e expr) expr {
 // untyped prepares the operands of an operator with a column that has no type. SQLite's rules apply: literals of
 // unknown type are text, and parameters have the type that the client sends.
 func (r *resolver) untyped(list []expr) {
-	for _, e := range list {
+	for i, e := range list {
+		list[i] = r.forSQLite(e)
 		if c, ok := e.(*constant); ok && c.typ.OID == pgtype.Unknown {
 			c.typ = pgtype.Of(pgtype.Text)
 		}

@@ -172,7 +172,7 @@ func relationItem(rel *Relation, name string) *rangeItem {
 			typ.Mod = -1
 		}
 		item.columns[i] = rangeColumn{
-			name: BareName(c.Name), emit: c.Name, typ: typ, hidden: c.Hidden,
+			name: BareName(c.Name), emit: c.Name, typ: typ, hidden: c.Hidden, inexact: c.Inexact,
 			notNull: c.NotNull || rel.RowidAlias() == i, attribute: int16(i + 1),
 		}
 	}

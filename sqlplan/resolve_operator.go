@@ -113,6 +113,7 @@ func (r *resolver) untypedNumber(x *binary) {
 		return
 	}
 	r.untyped([]expr{x.l, x.r})
+	x.l, x.r = r.forSQLite(x.l), r.forSQLite(x.r)
 	x.typ = pgtype.Type{Mod: -1}
 }
 
@@ -145,7 +146,7 @@ func arithmeticType(l, rt uint32, op string) uint32 {
 }
 
 // operatorNames are the suffixes of pgfunc's functions for operators, such as q_add.
-var operatorNames = map[string]string{"+": "add", "-": "sub", "*": "mul", "/": "div", "%": "mod"}
+var operatorNames = map[string]string{"+": "add", "-": "sub", "*": "mul", "/": "div", "%": "mod", "^": "pow"}
 
 func (r *resolver) chooseArithmetic(x *binary) expr {
 	t := x.typ.OID
@@ -153,7 +154,10 @@ func (r *resolver) chooseArithmetic(x *binary) expr {
 		return &emitCall{node: node{x.pos, x.typ}, name: name, args: []expr{x.l, x.r}}
 	}
 	switch {
+	case r.isDecimal(x):
+		return emit("q_decimal_" + operatorNames[x.op])
 	case x.op == "^":
+		x.l, x.r = r.forSQLite(x.l), r.forSQLite(x.r)
 		return emit("q_power")
 	case t == pgtype.Numeric:
 		x.typ = scaledNumeric(x.op, x.l, x.r)

@@ -67,6 +67,9 @@ func (r *resolver) seriesParts(c *call, sc *scope, stream bool) (parts []setPart
 		return nil, true
 	}
 	typ := seriesType(c.args)
+	if r.hasDecimals() {
+		typ.Mod = -1
+	}
 	if typ.OID == 0 {
 		r.fail(c.pos, errcode.UndefinedFunction, "function generate_series(%s) does not exist", typeList(c.args)).
 			WithHint("No function matches the given name and argument types. You might need to add explicit type casts.")

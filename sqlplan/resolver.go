@@ -190,6 +190,7 @@ type rangeColumn struct {
 	typ        pgtype.Type
 	notNull    bool
 	hidden     bool // left out of *
+	inexact    bool // Column.Inexact
 	set        *setColumn
 	tableOID   uint32 // the column is tableoid
 	sql        string // what the column stands for, if the table does not have it

@@ -5,7 +5,7 @@ import (
 	"github.com/quorate/quorate/sqlplan/pgtype"
 )
 
-// A numeric is stored without zeros at its end. PostgreSQL also stores how many digits to show after the decimal
+// At feature level 0, a numeric has no zeros at its end. PostgreSQL also stores how many digits to show after the decimal
 // point. Here that is known only for columns with a scale, for literals, and for what + - * %, sum(), min(), max() and
 // round() calculate from them. Other numerics are shown without zeros at the end.
 

@@ -160,6 +160,7 @@ type Column struct {
 	Default    string // the SQLite expression, "" for none
 	PrimaryKey int    // position in the primary key from 1; 0: not part of it
 	Identity   bool   // SQLite numbers it if it is left out: INTEGER PRIMARY KEY, with or without AUTOINCREMENT
+	Inexact    bool   // a numeric that is stored as INTEGER or REAL; in a view: that may be
 	Generated  bool   // GENERATED ALWAYS AS (…)
 	Hidden     bool   // a virtual table's hidden column
 }

@@ -1,6 +1,7 @@
 package sqlplan
 
 import (
+	"bytes"
 	"slices"
 	"strconv"
 	"strings"
@@ -144,7 +145,7 @@ func (d *shower) expr(e expr, as uint32) shown {
 	}
 	switch x := e.(type) {
 	case *constant:
-		if t := x.typ.OID; timeRank(t) > 0 || t == pgtype.Time || t == pgtype.Interval { // see typedConstant
+		if t := x.typ.OID; timeRank(t) > 0 || t == pgtype.Time || t == pgtype.Interval || t == pgtype.Numeric { // see typedConstant
 			as = t
 		}
 		return d.constant(x.val, as)
@@ -252,6 +253,9 @@ func (d *shower) constant(v value.Value, as uint32) shown {
 	text, err := pgtype.AppendText(nil, pgtype.Of(as), v, nil)
 	if err != nil {
 		return d.fail()
+	}
+	if as == pgtype.Numeric && isDigit(text[0]) && bytes.Contains(text, []byte(".")) {
+		return shown{text: string(text), typ: as}
 	}
 	return typed(string(text), as)
 }
@@ -465,7 +469,7 @@ func (d *shower) distinct(equal bool, l, r expr) shown {
 
 // typeOf returns the type of an expression; 0 for literals that take that of the other operand.
 func (d *shower) typeOf(e expr) uint32 {
-	if c, ok := e.(*constant); ok && (c.val.Kind() == value.Text || c.val.IsNull()) {
+	if c, ok := e.(*constant); ok && c.typ.OID != pgtype.Numeric && (c.val.Kind() == value.Text || c.val.IsNull()) {
 		return 0
 	}
 	if typ, ok := d.types[e]; ok {

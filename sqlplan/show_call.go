@@ -12,6 +12,7 @@ import (
 var checkedOperators = map[string]string{
 	"q_add": "+", "q_sub": "-", "q_mul": "*", "q_div": "/", "q_mod": "%", "q_power": "^", "q_shl": "<<", "q_shr": ">>",
 	"q_numeric_add": "+", "q_numeric_sub": "-", "q_numeric_mul": "*", "q_numeric_div": "/", "q_numeric_mod": "%",
+	"q_decimal_add": "+", "q_decimal_sub": "-", "q_decimal_mul": "*", "q_decimal_div": "/", "q_decimal_mod": "%", "q_decimal_pow": "^",
 	"q_timestamptz_add": "+", "q_timestamp_add": "+", "q_date_add_interval": "+", "q_time_add": "+", "q_date_add": "+",
 	"q_interval_add": "+", "q_timestamp_sub": "-", "q_date_sub": "-", "q_interval_mul": "*", "q_interval_div": "/",
 }
@@ -30,7 +31,7 @@ func typedConstant(e expr, typ uint32) expr {
 	switch {
 	case !ok:
 		return e
-	case c.val.Kind() == value.Text:
+	case c.val.Kind() == value.Text && c.typ.OID != pgtype.Numeric:
 		return &constant{node: node{typ: pgtype.Of(typ)}, val: c.val}
 	case typ == pgtype.Float8:
 		return &cast{x: e, to: pgtype.Of(typ)}
@@ -68,7 +69,7 @@ func (d *shower) syntax(x *call, as uint32) (out shown, ok bool) {
 		if types, ok := timeOperands[x.name]; ok {
 			left, right = typedConstant(left, types[0]), typedConstant(right, types[1])
 		}
-		if strings.HasPrefix(x.name, "q_numeric_") && isInteger(d.typeOf(left)) && isInteger(d.typeOf(right)) { // of 2.0, 2 is stored
+		if (strings.HasPrefix(x.name, "q_numeric_") || strings.HasPrefix(x.name, "q_decimal_")) && isInteger(d.typeOf(left)) && isInteger(d.typeOf(right)) { // of 2.0, 2 is stored
 			left, right = &cast{x: left, to: pgtype.Of(pgtype.Numeric)}, &cast{x: right, to: pgtype.Of(pgtype.Numeric)}
 		}
 		return d.binary(op, left, right), true
@@ -87,7 +88,9 @@ func (d *shower) syntax(x *call, as uint32) (out shown, ok bool) {
 		return d.sequenceCall(x), true
 	case "q_interval_order":
 		return d.expr(x.args[0], pgtype.Interval), true
-	case "q_neg", "q_interval_neg":
+	case "q_decimal", "q_inexact", "q_nearest", "q_equal_number":
+		return d.converted(x.args[0], pgtype.Numeric), true
+	case "q_neg", "q_interval_neg", "q_decimal_neg":
 		return d.prefixed("-", x.args[0]), true
 	case "coalesce":
 		return d.choice("COALESCE", x.args, as), true

@@ -127,7 +127,7 @@ func sameStored(from, to uint32) bool {
 	switch {
 	case from == to:
 		return true
-	case isInteger(from) && (to == pgtype.Numeric || isInteger(to) && numberRank(from) <= numberRank(to)):
+	case isInteger(from) && isInteger(to) && numberRank(from) <= numberRank(to):
 		return true
 	case (isText(from) || pgtype.IsStoredAsText(from)) && isText(to):
 		return to != pgtype.BPChar && to != pgtype.Char && to != pgtype.Name
@@ -145,7 +145,7 @@ func sameStored(from, to uint32) bool {
 func (r *resolver) coerce(e expr, to pgtype.Type, c pgtype.CastContext) expr {
 	n := e.base()
 	if r.err != nil || to.OID == 0 {
-		return e
+		return r.forSQLite(e)
 	}
 	if !r.knowsType(n.pos, to) {
 		return e
@@ -176,11 +176,15 @@ func (r *resolver) coerce(e expr, to pgtype.Type, c pgtype.CastContext) expr {
 	if from.OID == to.OID && to.Mod < 0 && n.typ.OID == to.OID {
 		return e // keeps its modifier
 	}
-	if sameStored(from.OID, to.OID) && (to.Mod < 0 || to.Mod == from.Mod && from.OID == to.OID || r.checked(to, c)) {
+	widened := isInteger(scalar(from.OID)) && scalar(to.OID) == pgtype.Numeric
+	if widened && r.hasDecimals() && to == pgtype.Of(pgtype.Numeric) {
+		return toDecimal(e)
+	}
+	if (sameStored(from.OID, to.OID) || widened && !r.hasDecimals()) && (to.Mod < 0 || to.Mod == from.Mod && from.OID == to.OID || r.checked(to, c)) {
 		n.typ = pgtype.Type{OID: to.OID, Mod: max(to.Mod, -1)}
 		return e
 	}
-	if c > explicit && numberRank(from.OID) > 0 && to.OID == pgtype.Float8 {
+	if c > explicit && numberRank(from.OID) > 0 && to.OID == pgtype.Float8 && !r.isDecimal(e) {
 		return &storageCast{node: node{n.pos, to}, x: e, class: "REAL"}
 	}
 	if c == assigned && isInteger(from.OID) && isInteger(to.OID) {
@@ -230,7 +234,7 @@ func (r *resolver) castCall(e expr, from, to pgtype.Type, c pgtype.CastContext) 
 		args := []expr{e, integer(pos, int64(from.OID)), integer(pos, int64(to.OID)), integer(pos, int64(max(to.Mod, -1))), integer(pos, isExplicit), zone, text(pos, r.castStyle(pos, from.OID, to.OID))}
 		return &emitCall{node: node{pos, to}, name: "q_cast_array", args: args}
 	}
-	if scale, ok := scaleOf(e); ok && from.OID == pgtype.Numeric && isText(to.OID) {
+	if scale, ok := scaleOf(e); ok && !r.hasDecimals() && from.OID == pgtype.Numeric && isText(to.OID) {
 		e = &emitCall{node: node{pos, pgtype.Of(pgtype.Text)}, name: "q_numeric_text", args: []expr{e, integer(pos, int64(scale))}}
 		if from = e.base().typ; sameStored(from.OID, to.OID) && to.Mod < 0 {
 			return e
@@ -238,7 +242,7 @@ func (r *resolver) castCall(e expr, from, to pgtype.Type, c pgtype.CastContext) 
 	}
 	call := &emitCall{node: node{pos, to}, name: pgfunc.CastName(pgtype.StoredAs(to.OID), c != assigned)}
 	call.args = []expr{e, integer(pos, int64(from.OID))}
-	if pgtype.IsTime(scalar(from.OID)) || pgtype.IsTime(to.OID) {
+	if pgtype.IsTime(scalar(from.OID)) || pgtype.IsTime(to.OID) || scalar(from.OID) == pgtype.Numeric || to.OID == pgtype.Numeric || from.OID == pgtype.JSONB && pgtype.IsNumber(to.OID) || isText(from.OID) && isFloat(to.OID) {
 		call.name = r.timeFunction(call.name)
 	}
 	zone, style := needsZone(from.OID, to.OID), r.castStyle(pos, from.OID, to.OID)
@@ -329,7 +333,11 @@ func (r *resolver) convertConstant(x *constant, to pgtype.Type, c pgtype.CastCon
 	if pgtype.ElementOf(to.OID) != 0 {
 		r.needsArrays(x.pos)
 	}
-	return &constant{node: node{x.pos, to}, val: v.Clone()}
+	converted := &constant{node: node{x.pos, to}, val: v.Clone()}
+	if r.stored != "" && r.isDecimal(converted) && (c != explicit || to.Mod < 0 && isInteger(from.OID)) {
+		converted.written = writtenNumber(from.OID, x.val)
+	}
+	return converted
 }
 
 // castStyle returns the session's DateStyle and IntervalStyle for a cast that depends on them, and else "". Stored definitions

@@ -55,6 +55,7 @@ type Conn struct {
 	changing   Preupdate // during the preupdate hook
 	functions  []*function
 	collations []Collation
+	aggregates []*aggregate
 	overrides  map[uintptr]*override // by the address of SQLite's TFuncDef
 	compiling  bool                  // see Compiling
 	failure    error                 // the last error that a Go function returned

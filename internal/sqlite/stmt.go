@@ -145,6 +145,7 @@ func (s *Stmt) reserve(n int) {
 
 // Step runs the statement to its next row and reports whether there is one.
 func (s *Stmt) Step() (bool, error) {
+	s.conn.failure = nil
 	switch rc := lib.Xsqlite3_step(s.conn.tls, s.ptr); rc {
 	case lib.SQLITE_ROW:
 		return true, nil

@@ -82,7 +82,7 @@ func fitNumeric(t pgtype.Type, v value.Value) (value.Value, bool) {
 	if err != nil {
 		return v, false
 	}
-	read, err := pgtype.ParseText(t, text, nil)
+	read, err := pgtype.ParseText(t, text, &pgtype.Encoding{Released: true})
 	return v, err == nil && read.Float() == v.Float() && (v.Kind() != value.Integer || read.Kind() == value.Integer && read.Int() == v.Int())
 }
 

@@ -1,10 +1,14 @@
 package pgfunc
 
 import (
+	"bytes"
+	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/internal/feature"
 	"github.com/quorate/quorate/internal/value"
+	"github.com/quorate/quorate/sqlplan/pgnum"
 	"github.com/quorate/quorate/sqlplan/pgtype"
 )
 
@@ -14,18 +18,58 @@ const CollationPrefix = "q_"
 // TypeCollation returns the name of the collation by which values of a type are compared, "" if their bytes are. Those of enums are
 // named by the planner.
 func TypeCollation(oid uint32) string {
+	if oid == pgtype.Numeric {
+		return decimalCollation
+	}
 	if d := pgtype.Defined(oid); d != nil && d.Key != nil {
 		return CollationPrefix + d.Name
 	}
 	return ""
 }
 
-// Collation returns the comparison with a name of TypeCollation, nil for other names.
+// decimalCollation compares numerics. The program sqlite3 also has a collation of this name.
+const decimalCollation = "decimal"
+
+// GroupCollation returns the name of the collation by which DISTINCT and GROUP BY find equal values of a type, "" if their bytes are
+// equal.
+func GroupCollation(oid uint32) string {
+	if pgtype.SameStored(oid) || pgtype.InternalName(oid) == "" || pgtype.IsRow(cmp.Or(pgtype.ElementOf(oid), oid)) {
+		return ""
+	}
+	return cmp.Or(TypeCollation(oid), CollationPrefix+pgtype.InternalName(oid))
+}
+
+// byKey compares values of a type by the keys that order arrays.
+func byKey(oid uint32) func(a, b []byte) int {
+	element := pgtype.ElementOf(oid)
+	key := func(stored []byte) (key []byte) {
+		a, err := pgtype.ListOf([]value.Value{value.TextBytes(stored)}), error(nil)
+		if element != 0 {
+			a, err = pgtype.ReadArray(element, stored)
+		}
+		if err == nil {
+			key, err = a.AppendOrder(nil, cmp.Or(element, oid))
+		}
+		if err != nil {
+			return stored
+		}
+		return key
+	}
+	return func(a, b []byte) int { return bytes.Compare(key(a), key(b)) }
+}
+
+// Collation returns the comparison with a name of TypeCollation or GroupCollation, nil for other names.
 func Collation(name string) func(a, b []byte) int {
+	if name = strings.ToLower(name); name == decimalCollation {
+		return pgnum.CompareText
+	}
 	for _, d := range pgtype.Definitions() {
 		if d.Key != nil && name == CollationPrefix+d.Name {
 			return d.Compare
 		}
+	}
+	if oid, ok := pgtype.CatalogByName(strings.TrimPrefix(name, CollationPrefix)); ok && GroupCollation(oid) == name {
+		return byKey(oid)
 	}
 	return nil
 }

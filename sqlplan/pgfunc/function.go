@@ -112,6 +112,7 @@ func init() {
 		textFunctions,
 		patternFunctions,
 		mathFunctions,
+		decimalFunctions,
 		releasedTimeFunctions,
 		timeFunctions,
 		jsonFunctions,
@@ -142,7 +143,7 @@ func init() {
 			}
 		}
 	}
-	for _, f := range definedFunctions() {
+	for _, f := range append(definedFunctions(), declareAggregates()...) {
 		declared = append(declared, f)
 		bySQLite[f.SQLite] = append(bySQLite[f.SQLite], f)
 	}

@@ -60,7 +60,7 @@ func numericTotal(total func(array []byte) (value.Value, error)) impl {
 // numberOf returns a numeric argument, which may be text.
 func numberOf(v value.Value) (value.Value, error) {
 	if v.Kind() == value.Text {
-		return pgtype.ParseText(pgtype.Of(pgtype.Numeric), v.Bytes(), nil)
+		return pgtype.ParseText(pgtype.Of(pgtype.Numeric), v.Bytes(), releasedTimes)
 	}
 	return v, nil
 }

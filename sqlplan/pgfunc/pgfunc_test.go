@@ -31,6 +31,9 @@ func TestFunctionsAreImplemented(t *testing.T) {
 	for _, i := range Implementations() {
 		known[fmt.Sprint(i.Name, i.Args)] = true
 	}
+	for _, a := range Aggregates() {
+		known[fmt.Sprint(a.Name, a.Args)] = true
+	}
 	rows, err := db.Query("select name, narg from pragma_function_list")
 	if err != nil {
 		t.Fatal(err)

@@ -1,7 +1,6 @@
 package pgfunc
 
 import (
-	"bytes"
 	"time"
 
 	"github.com/quorate/quorate/internal/errcode"
@@ -60,23 +59,36 @@ func series(ctx Context, args []value.Value) (value.Value, error) {
 
 // numericSeries is q_numeric_series(start, stop, step).
 func numericSeries(ctx Context, args []value.Value) (value.Value, error) {
-	keys, err := elementKeys([]value.Value{args[1], args[2], value.Int(0)}, pgtype.Numeric)
+	d, err := decimalArgs(ctx, args)
 	if err != nil {
 		return value.Value{}, err
 	}
-	sign := bytes.Compare(keys[1], keys[2])
-	if sign == 0 {
+	for i, what := range []string{"start value", "stop value", "step size"} {
+		if d[i].IsNaN() {
+			return fail(errcode.InvalidParameterValue, "%s cannot be NaN", what)
+		}
+		if !d[i].IsFinite() {
+			return fail(errcode.InvalidParameterValue, "%s cannot be infinity", what)
+		}
+	}
+	at, stop, step := d[0], d[1], d[2]
+	if step.Sign() == 0 {
 		return errStep()
 	}
-	return seriesOf(ctx, args[0],
-		func(v value.Value) (bool, error) {
-			key, err := elementKeys([]value.Value{v}, pgtype.Numeric)
-			return err == nil && bytes.Compare(key[0], keys[0]) == sign, err
-		},
-		func(v value.Value) (value.Value, bool, error) {
-			sum, err := pgtype.NumericAdd(v, args[2])
-			return sum, true, err
+	list, err := seriesOf(ctx, args[0],
+		func(value.Value) (bool, error) { return at.Compare(stop) == step.Sign(), nil },
+		func(value.Value) (v value.Value, more bool, err error) {
+			if at.Passes(step, stop) {
+				return v, false, nil
+			}
+			at, err = at.Add(step)
+			v, err = decimalResult(ctx, at, err)
+			return v, true, err
 		})
+	if err == nil && args[0].Kind() != value.Text {
+		return pgtype.Inexact(pgtype.ArrayOf(pgtype.Numeric), list)
+	}
+	return list, err
 }
 
 // timeSeries is q_time_series(start, stop, step, zone) of timestamps.

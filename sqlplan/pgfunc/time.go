@@ -2,10 +2,12 @@ package pgfunc
 
 import (
 	"math"
+	"strconv"
 	"time"
 
 	"github.com/quorate/quorate/internal/errcode"
 	"github.com/quorate/quorate/internal/value"
+	"github.com/quorate/quorate/sqlplan/pgnum"
 	"github.com/quorate/quorate/sqlplan/pgtime"
 	"github.com/quorate/quorate/sqlplan/pgtype"
 )
@@ -222,14 +224,23 @@ func partFloat(p pgtime.Part) value.Value {
 	case p.Infinite != 0:
 		return value.Float(math.Inf(p.Infinite))
 	}
+	if p.Exact != nil {
+		f, _ := strconv.ParseFloat(p.Exact.String(), 64) // it is in range
+		return value.Float(f)
+	}
 	return value.Float(float64(p.N) / math.Pow10(p.Scale))
 }
 
 func partNumeric(p pgtime.Part) value.Value {
-	if p.Null || p.Infinite != 0 || p.Scale > 0 {
-		return partFloat(p)
+	switch {
+	case p.Null:
+		return value.Value{}
+	case p.Infinite != 0:
+		return pgtype.DecimalOf(pgnum.Infinity(p.Infinite))
+	case p.Exact != nil:
+		return pgtype.DecimalOf(*p.Exact)
 	}
-	return value.Int(p.N)
+	return pgtype.DecimalOf(pgnum.Scaled(p.N, p.Scale))
 }
 
 func addInZone(_ Context, args []value.Value) (value.Value, error) {

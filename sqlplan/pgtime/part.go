@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/errcode"
+	"github.com/quorate/quorate/sqlplan/pgnum"
 )
 
 // Part is the value of a part of a time: n/10^Scale, or for infinite times Infinite with its sign. Null: an infinite time has
@@ -14,6 +15,7 @@ type Part struct {
 	Scale    int
 	Infinite int
 	Null     bool
+	Exact    *pgnum.Decimal // instead of N, if that has too few digits
 }
 
 // unitNamed returns a unit for the first argument of extract() and date_trunc(). known is set for words that are no unit, but
@@ -75,7 +77,7 @@ func (t Timestamp) part(name, typ string, loc *time.Location) (Part, error) {
 	case epochUnit:
 		micros, ok := t.Unix()
 		if !ok {
-			return Part{N: int64(t)/Second + unixSeconds}, nil // after 294246, without the fraction
+			return exactPart(unixSeconds, pgnum.Scaled(int64(t), 6))
 		}
 		return Part{N: micros, Scale: 6}, nil
 	case zoneUnit:
@@ -85,7 +87,8 @@ func (t Timestamp) part(name, typ string, loc *time.Location) (Part, error) {
 	case zoneMinute:
 		return Part{N: int64(offset / 60 % 60)}, nil
 	case julian:
-		return julianPart(d, ofDay), nil
+		fraction, _ := pgnum.Int(ofDay).Div(pgnum.Int(Day)) // Day is not zero
+		return exactPart(int64(d)-int64(minDate), fraction)
 	}
 	if p, ok := clockPart(u, ofDay); ok {
 		return p, nil
@@ -97,24 +100,9 @@ func (t Timestamp) part(name, typ string, loc *time.Location) (Part, error) {
 	return p, nil
 }
 
-// julianPart returns the Julian date. Its fraction has as many digits as PostgreSQL calculates, but not more than fit.
-func julianPart(d Date, ofDay int64) Part {
-	days := int64(d) - int64(minDate)
-	if ofDay == 0 {
-		return Part{N: days}
-	}
-	const digits = 1_000_000_000_000
-	whole, rest := ofDay/Day, ofDay%Day
-	fraction := int64(0)
-	for scale := int64(digits); scale > 1; scale /= 10 {
-		rest *= 10
-		fraction = fraction*10 + rest/Day
-		rest %= Day
-	}
-	if rest*2 >= Day {
-		fraction++
-	}
-	return Part{N: (days+whole)*digits + fraction, Scale: 12}
+func exactPart(whole int64, rest pgnum.Decimal) (Part, error) {
+	sum, err := rest.Add(pgnum.Int(whole))
+	return Part{Exact: &sum}, err
 }
 
 // Part returns a part of a date. extract() accepts only those that a date has.
@@ -130,7 +118,7 @@ func (d Date) Part(name string) (Part, error) {
 	case epochUnit:
 		return Part{N: int64(d)*86400 + unixSeconds}, nil
 	case julian:
-		return julianPart(d, 0), nil
+		return Part{N: int64(d) - int64(minDate)}, nil
 	}
 	p, ok := d.part(u)
 	if !ok {
@@ -252,7 +240,7 @@ func (iv Interval) Part(name string) (Part, error) {
 			micros, ok = addInt(micros, iv.Micros)
 		}
 		if !ok {
-			return Part{N: days*(86400/4) + iv.Micros/Second}, nil
+			return exactPart(days*(86400/4), pgnum.Scaled(iv.Micros, 6))
 		}
 		return Part{N: micros, Scale: 6}, nil
 	case hour:

@@ -23,7 +23,7 @@ func TestArrays(t *testing.T) {
 		{Text, `{"",ü}`, `["","ü"]`},
 		{Bool, "{t,off}", "[1,0]"},
 		{Float8, "{1,0.1,1e300,-Infinity}", "[1.0,0.1,1e+300,-9e999]"},
-		{Numeric, "{1.50,12}", "[1.5,12]"},
+		{Numeric, "{1.50,12}", `["1.50","12"]`},
 		{Date, `{"Jan 2, 2024"}`, `["2024-01-02"]`},
 		{UUID, "{A0EEBC999C0B4EF8BB6D6BB9BD380A11}", `["a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11"]`},
 		{Int4, "{x}", "22P02"},

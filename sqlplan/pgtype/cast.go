@@ -93,6 +93,9 @@ func Cast(v value.Value, from, to Type, e *Encoding, explicit bool) (value.Value
 		return castFromString(v, from, to, e)
 	}
 	v, err := coerce(from, v)
+	if err == nil && e.released() {
+		v, err = Inexact(from.OID, v)
+	}
 	if err != nil && from.OID != JSON && from.OID != JSONB {
 		return v, err
 	}
@@ -104,6 +107,8 @@ func Cast(v value.Value, from, to Type, e *Encoding, explicit bool) (value.Value
 		return parseString(to, text, explicit)
 	}
 	switch {
+	case !e.released() && isDecimalCast(v, from.OID, to.OID):
+		return castDecimal(v, from, to)
 	case isInteger(from.OID):
 		return castInt(v, from, to)
 	case from.OID == Float4 || from.OID == Float8:
@@ -254,6 +259,9 @@ func floatToInt(f float64, oid uint32) (value.Value, error) {
 }
 
 func castNumeric(v value.Value, from, to Type) (value.Value, error) {
+	if !IsNumber(to.OID) && v.Kind() == value.Text {
+		return v, errCast(from, to)
+	}
 	if v.Kind() == value.Integer {
 		switch to.OID {
 		case Int2, Int4, Int8, Float4, Float8, Numeric:

@@ -1,6 +1,7 @@
 package pgtype
 
 import (
+	"bytes"
 	"encoding/binary"
 	"math"
 	"strconv"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/internal/errcode"
 	"github.com/quorate/quorate/internal/value"
+	"github.com/quorate/quorate/sqlplan/pgnum"
 	"github.com/quorate/quorate/sqlplan/pgtime"
 )
 
@@ -22,7 +24,7 @@ type Encoding struct {
 	Style            pgtime.Style // the settings DateStyle and IntervalStyle
 	// Now is the time for the words now, today, tomorrow and yesterday. Without it they are refused (pgtime.ErrNow).
 	Now *pgtime.Timestamp
-	// Released: dates, times and intervals are read and converted as by version 0.1.0, whose functions must not change.
+	// Released: numerics, dates, times and intervals are read and converted as by version 0.1.0, whose functions must not change.
 	Released bool
 }
 
@@ -57,9 +59,15 @@ func ParseText(t Type, b []byte, e *Encoding) (value.Value, error) {
 	case Bool:
 		return parseBool(b)
 	case Float8, Float4:
+		if !e.released() && equalFold(bytes.TrimLeft(trimSpace(b), "+-"), "nan") {
+			return value.Value{}, ErrFloatNaN()
+		}
 		return parseFloat(t.OID, b)
 	case Numeric:
-		return parseNumeric(t, b)
+		if e.released() {
+			return parseNumeric(t, b)
+		}
+		return toDecimal(t, value.TextBytes(b))
 	case Timestamptz, Timestamp, Date, Time, Interval:
 		return parseTime(t, b, e)
 	case UUID:
@@ -292,7 +300,7 @@ func coerce(t Type, v value.Value) (value.Value, error) {
 			return value.Float(v.Float()), nil
 		}
 	case Numeric:
-		if v.Kind() == value.Integer || v.Kind() == value.Real {
+		if v.Kind() == value.Text && pgnum.IsStored(v.Bytes()) || v.Kind() == value.Integer || v.Kind() == value.Real {
 			return v, nil
 		}
 	case BPChar:

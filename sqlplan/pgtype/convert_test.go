@@ -78,7 +78,7 @@ func TestMalformedBinary(t *testing.T) {
 		{Numeric, "\x00\x01\x00\x00\x00\x00\x00\x00", errcode.InvalidBinaryRepresentation},
 		{Numeric, "\x00\x01\x00\x00\x00\x00\x00\x00\x27\x10", errcode.InvalidBinaryRepresentation}, // base 10000
 		{Numeric, "\x00\x00\x00\x00\x12\x34\x00\x00", errcode.InvalidBinaryRepresentation},
-		{Numeric, "\x00\x00\x00\x00\xc0\x00\x00\x00", errcode.NumericValueOutOfRange},
+
 		{Text, "\xff", errcode.CharacterNotInRepertoire},
 		{Text, "a\x00b", errcode.CharacterNotInRepertoire},
 		{Timestamp, "\x7f\xff\xff\xff\xff\xff\xff\xfe", errcode.DatetimeFieldOverflow},

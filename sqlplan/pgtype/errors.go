@@ -94,3 +94,8 @@ func lower(c byte) byte {
 	}
 	return c
 }
+
+// ErrFloatNaN refuses NaN as a real or double precision.
+func ErrFloatNaN() error {
+	return errcode.Newf(errcode.FeatureNotSupported, "NaN is not supported for real and double precision").WithHint("Use NULL, or the type numeric.")
+}

@@ -106,14 +106,7 @@ var differences = map[string]map[string]string{
 	// interval that rounds to it.
 	"float8": {"1e23": "1e+23 44b52d02c7e14af6"},
 	// Only a declared scale is stored, and only 64 bits.
-	"numeric": {
-		"12.30":                 "12.3 0002000000000001000c0bb8",
-		"NaN":                   "ERROR 22003 NaN cannot be stored as numeric",
-		"Infinity":              "ERROR 22003 infinity cannot be stored as numeric",
-		"9223372036854775808":   `ERROR 22003 numeric value "9223372036854775808" cannot be stored exactly`,
-		"123456789012345678.5":  `ERROR 22003 numeric value "123456789012345678.5" cannot be stored exactly`,
-		"0.1234567890123456789": `ERROR 22003 numeric value "0.1234567890123456789" cannot be stored exactly`,
-	},
+
 	// The time comes with the command, which the conversion of text does not know.
 	"timestamptz": {"now": "ERROR 0A000 the words now, today, tomorrow and yesterday are not supported here"},
 }

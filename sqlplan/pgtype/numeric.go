@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/internal/errcode"
 	"github.com/quorate/quorate/internal/value"
+	"github.com/quorate/quorate/sqlplan/pgnum"
 )
 
 // decimal is the number 0.d1d2d3… × 10^point. It has no leading or trailing zeros; zero has no digits.
@@ -238,7 +239,7 @@ func (d decimal) numeric(t Type) (value.Value, error) {
 	if precision, scale, ok := t.Precision(); ok {
 		d = d.round(scale)
 		if len(d.digits) > 0 && d.point > precision-scale {
-			return value.Value{}, errPrecision(precision, scale)
+			return value.Value{}, pgnum.ErrPrecision(precision, scale)
 		}
 	}
 	if i, ok := d.int64(); ok {
@@ -248,15 +249,6 @@ func (d decimal) numeric(t Type) (value.Value, error) {
 		return value.Float(f), nil
 	}
 	return value.Value{}, errInexact(d)
-}
-
-func errPrecision(precision, scale int) error {
-	limit := "10^" + strconv.Itoa(precision-scale)
-	if precision == scale {
-		limit = "1"
-	}
-	return errcode.Newf(errcode.NumericValueOutOfRange, "numeric field overflow").
-		WithDetail("A field with precision %d, scale %d must round to an absolute value less than %s.", precision, scale, limit)
 }
 
 func errInexact(d decimal) error {
@@ -274,6 +266,9 @@ func errInexact(d decimal) error {
 
 // appendNumeric writes a stored numeric with the scale of its type.
 func appendNumeric(dst []byte, t Type, v value.Value) []byte {
+	if v.Kind() == value.Text {
+		return append(dst, v.Bytes()...)
+	}
 	_, scale, scaled := t.Precision()
 	if v.Kind() == value.Integer {
 		dst = strconv.AppendInt(dst, v.Int(), 10)
@@ -317,7 +312,8 @@ const (
 	numericInfinity    = 0xD000
 	numericNegInfinity = 0xF000
 	maxNumericScale    = 0x3FFF
-	digitsPerGroup     = 4 // decimal digits in a group
+	infinityScale      = 32 // what PostgreSQL sends
+	digitsPerGroup     = 4  // decimal digits in a group
 	numericBase        = 10000
 )
 
@@ -332,9 +328,11 @@ func parseNumericBinary(t Type, b []byte) (value.Value, error) {
 	b = b[numericHeaderBytes:]
 	switch {
 	case sign == numericNaN:
-		return value.Value{}, errNaN(Numeric)
-	case sign == numericInfinity || sign == numericNegInfinity:
-		return value.Value{}, errNumericWord(nil, []byte("inf"))
+		return DecimalOf(pgnum.NaN), nil
+	case sign == numericInfinity:
+		return toDecimal(t, DecimalOf(pgnum.Infinity(1)))
+	case sign == numericNegInfinity:
+		return toDecimal(t, DecimalOf(pgnum.Infinity(-1)))
 	case sign != numericPositive && sign != numericNegative, scale > maxNumericScale, len(b) != 2*groups:
 		return value.Value{}, errBinary(Numeric)
 	}
@@ -354,12 +352,15 @@ func parseNumericBinary(t Type, b []byte) (value.Value, error) {
 	if keep := d.point + scale; keep < len(d.digits) {
 		d.digits = d.digits[:max(keep, 0)]
 	}
-	return d.trim().numeric(t)
+	return toDecimal(t, value.TextBytes(d.trim().append(nil, scale)))
 }
 
 func appendNumericBinary(dst []byte, t Type, v value.Value) []byte {
 	if _, scale, ok := t.Precision(); v.Kind() == value.Integer && (!ok || scale >= 0) {
 		return appendIntegerBinary(dst, v.Int(), scale)
+	}
+	if units, scale, small := pgnum.ParseSmall(v.Bytes()); small && scale == 0 {
+		return appendIntegerBinary(dst, units, 0)
 	}
 	var buf [48]byte
 	text := appendNumeric(buf[:0], t, v)
@@ -368,11 +369,13 @@ func appendNumericBinary(dst []byte, t Type, v value.Value) []byte {
 		sign = numericNegative
 		text = text[1:]
 	}
-	if text[0] == 'I' {
-		if sign = numericInfinity; v.Float() < 0 {
-			sign = numericNegInfinity
-		}
-		return appendUint16s(dst, 0, 0, sign, 0)
+	switch {
+	case text[0] == 'N':
+		return appendUint16s(dst, 0, 0, numericNaN, 0)
+	case text[0] == 'I' && sign == numericNegative:
+		return appendUint16s(dst, 0, 0, numericNegInfinity, infinityScale)
+	case text[0] == 'I':
+		return appendUint16s(dst, 0, 0, numericInfinity, infinityScale)
 	}
 	scale := 0
 	for i, c := range text {
