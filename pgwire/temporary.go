@@ -28,7 +28,7 @@ func (s *session) needsTemporary(plan *sqlplan.Plan) bool {
 		return plan.Temporary
 	}
 	return plan.Catalog || s.hasSnapshot() || // a later statement may need them in the same snapshot
-		plan.Kind == sqlplan.Write && plan.Tag == "SELECT" || // nextval() may compute a name
+		plan.Kind == sqlplan.Write && plan.Tag == "SELECT" || // nextval() may get an object id
 		strings.HasPrefix(plan.Tag, "ALTER") // temporary views follow new names
 }
 

@@ -130,9 +130,6 @@ func (s *transactionSequences) Find(name string, id int64) (key string, err erro
 	if err := s.load(); err != nil {
 		return "", err
 	}
-	if key, err := s.t.w.sequences.Find(sqlplan.TemporaryPrefix+name, 0); err == nil {
-		return key, nil
-	}
 	return s.t.w.sequences.Find(name, id)
 }
 

@@ -109,7 +109,7 @@ func appendKey(dst []byte, text string, o Options) []byte {
 	dst = encoding.AppendUvarint(dst, uint64(len(o.TimeZone)))
 	dst = append(dst, o.TimeZone...)
 	dst = encoding.BigEndian.AppendUint32(dst, o.Path.Database)
-	for _, part := range [...]string{o.Path.Setting(), o.Path.User, o.Path.Temp} {
+	for _, part := range [...]string{o.Path.Setting(), o.Path.User} {
 		dst = append(encoding.AppendUvarint(dst, uint64(len(part))), part...)
 	}
 	dst = encoding.AppendUvarint(dst, uint64(len(o.ParamTypes)))

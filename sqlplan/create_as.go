@@ -14,6 +14,7 @@ type createTableAs struct {
 	columns     []nameAt
 	query       *query
 	again       *query // the same, because resolving a query changes it
+	onCommit    *OnCommit
 	noData      bool
 	warnings    []string
 }
@@ -107,6 +108,9 @@ func (p *parser) tableAs(t *createTable) statement {
 	if p.is("with") && p.peek().isOp("(") {
 		p.advance()
 		p.skipParenthesis()
+	}
+	if p.is("on") {
+		s.onCommit = p.onCommit()
 	}
 	if p.accept("as") {
 		return p.createTableAs(s)

@@ -51,13 +51,17 @@ func (s *Schema) drop(name string) {
 	}
 }
 
-func (r *resolver) planSchema(s statement) *Plan {
+func (r *resolver) planSchema(s statement) *Plan { return r.checkTemporary(s, r.planDefinition(s)) }
+
+func (r *resolver) planDefinition(s statement) *Plan {
 	r.write = true
 	switch x := s.(type) {
 	case schemaStatement:
 		return x.plan(r)
 	case *createTable:
 		return r.createTable(x)
+	case *discardTemporary:
+		return r.discardTemporary()
 	case *createVirtual:
 		return r.createVirtual(x)
 	case *createIndex:

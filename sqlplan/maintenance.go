@@ -105,6 +105,8 @@ func (r *resolver) maintenance(s *maintenance) *Plan {
 	}
 	verb := s.verb
 	switch {
+	case len(s.targets) == 1 && IsTemporary(s.targets[0].name):
+		return &Plan{Kind: Write, Tag: verb, SQL: noRows}
 	case s.analyze:
 		verb = "ANALYZE"
 	case verb == "VACUUM" && len(s.targets) > 0:

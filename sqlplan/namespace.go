@@ -85,7 +85,12 @@ func (l *Namespaces) Named(database uint32, name string) *Namespace {
 }
 
 // Keyed returns the database or schema with a key, nil if there is none.
-func (l *Namespaces) Keyed(key string) *Namespace { return l.orInitial().byKey[key] }
+func (l *Namespaces) Keyed(key string) *Namespace {
+	if key == TemporarySchema.Key {
+		return TemporarySchema
+	}
+	return l.orInitial().byKey[key]
+}
 
 // ByOID returns the database or schema with an object id, nil if there is none.
 func (l *Namespaces) ByOID(oid uint32) *Namespace { return l.orInitial().byOID[oid] }
@@ -125,7 +130,7 @@ func (l *Namespaces) newSchema(database uint32, name string) *Namespace {
 		key = parent.Key + "_" + key
 	}
 	key = freeName(key, func(key string) bool {
-		return l.Keyed(key) != nil || pgfunc.KeyOpen+key+pgfunc.KeyClose == TemporaryPrefix || key == publicName && database == 0
+		return l.Keyed(key) != nil || key == publicName && database == 0
 	})
 	return &Namespace{OID: l.orInitial().next, Database: database, Key: key, Name: name}
 }
@@ -186,7 +191,7 @@ func ReadNamespace(definition string) (*Namespace, error) {
 func (s *Schema) Within(database uint32) *Schema {
 	outside := func(stored string) bool {
 		n := s.Namespaces.Of(stored)
-		return n == nil || n.Database != database
+		return n == nil || n.Database != database && n != TemporarySchema
 	}
 	part := s.Clone()
 	for _, rel := range s.Relations {

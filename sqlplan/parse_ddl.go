@@ -13,6 +13,7 @@ type (
 		ifNotExists  bool
 		columns      []columnDef
 		constraints  []constraint
+		onCommit     *OnCommit
 		withoutRowid bool
 		warnings     []string
 	}
@@ -124,9 +125,15 @@ func (p *parser) create() statement {
 	pos := p.tok.pos
 	p.expect("create")
 	replace := p.accept2("or", "replace")
+	if p.temporary() {
+		return p.createTemporary(pos, replace)
+	}
+	return p.createObject(pos, replace)
+}
+
+// createObject reads CREATE from the kind of the object on.
+func (p *parser) createObject(pos int, replace bool) statement {
 	switch {
-	case p.is("temp"), p.is("temporary"), p.is("local"), p.is("global"):
-		p.unsupported(p.tok.pos, "a temporary table or view").WithHint("Create an ordinary one, and drop it after use.")
 	case p.is("view"):
 		return p.createView(replace)
 	case p.is("recursive"):
@@ -228,12 +235,14 @@ func (p *parser) tableOptions(s *createTable) {
 		case p.accept2("without", "oids"):
 		case p.accept2("without", "rowid"):
 			s.withoutRowid = true
+		case p.is("on"):
+			s.onCommit = p.onCommit()
 		case p.accept("strict"): // all tables are STRICT
 		case p.is("with") && p.peek().isOp("("):
 			p.advance()
 			p.skipParenthesis()
 			s.warnings = append(s.warnings, "storage parameters have no effect")
-		case p.is("inherits"), p.is("partition"), p.is("tablespace"), p.is("on"), p.is("using"):
+		case p.is("inherits"), p.is("partition"), p.is("tablespace"), p.is("using"):
 			p.unsupported(pos, "CREATE TABLE … %s", strings.ToUpper(p.tok.text))
 		default:
 			if !p.acceptOp(",") {

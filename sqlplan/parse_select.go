@@ -261,12 +261,13 @@ func (p *parser) selectCore(pos int) *selectCore {
 		c.items = p.selectItems()
 	}
 	if p.accept("into") {
-		if p.is("temp") || p.is("temporary") || p.is("local") || p.is("global") {
-			p.unsupported(p.tok.pos, "a temporary table")
-		}
+		temporary := !p.peek().is("from") && p.temporary()
 		p.accept("unlogged")
 		p.accept("table")
 		c.into = p.tableName()
+		if temporary {
+			p.makeTemporary(c.into)
+		}
 		p.into = c.into
 	}
 	if p.accept("from") {

@@ -285,8 +285,10 @@ func (p *parser) discard() statement {
 	case p.accept("all"):
 	case p.accept("sequences"):
 		s.tag = "DISCARD SEQUENCES"
-	case p.accept("plans"), p.accept("temp"), p.accept("temporary"):
-		p.unsupported(p.last, "DISCARD of a part").WithHint("Use DISCARD ALL.")
+	case p.accept("plans"):
+		s.tag = "DISCARD PLANS"
+	case p.accept("temp"), p.accept("temporary"):
+		return &discardTemporary{}
 	default:
 		p.unexpected()
 	}

@@ -31,28 +31,28 @@ func (r *resolver) pathFunction(x *call, sc *scope) expr {
 		r.tables = r.tables || p.changed
 		return schemaNames(x.pos, p.listed)
 	case x.name == "quorate_visible_schemas":
-		return schemaNames(x.pos, p.visible())
+		return schemaNames(x.pos, p.visible(r.schema))
 	case x.name == "quorate_path_place":
 		var cases strings.Builder
-		for i, schema := range p.visible() {
+		for i, schema := range p.visible(r.schema) {
 			fmt.Fprintf(&cases, " WHEN %d THEN %d", schema.OID, i)
 		}
 		return &insertion{node: node{x.pos, pgtype.Of(pgtype.Int4)}, x: r.expr(x.args[0], sc), parts: []string{"(CASE ", cases.String() + " END)"}}
 	case x.name == "quorate_temp_schema":
-		return text(x.pos, p.Temp)
+		return text(x.pos, TemporarySchema.Name)
 	case x.name == "quorate_qualifiers":
-		return text(x.pos, r.schema.qualifiers(p.visible()))
+		return text(x.pos, r.schema.qualifiers(p.visible(r.schema)))
 	}
 	return nil
 }
 
 // visible returns the schemas whose objects are shown without them, as current_schemas(true) has them.
-func (p *path) visible() []*Namespace {
+func (p *path) visible(s *Schema) []*Namespace {
 	list := p.listed
 	if !p.lists("pg_catalog") {
 		list = append([]*Namespace{{OID: systemSchemas["pg_catalog"], Name: "pg_catalog"}}, list...)
 	}
-	if temp := p.schema("pg_temp"); temp != nil && !p.lists(temp.Name) {
+	if temp := TemporarySchema; s.HasTemporary() && !p.lists(temp.Name) {
 		list = append([]*Namespace{temp}, list...)
 	}
 	return list
@@ -84,7 +84,7 @@ func (s *Schema) qualifiers(visible []*Namespace) string {
 			pairs = append(pairs, pgfunc.Pair(strings.TrimPrefix(Qualified(stored), SchemaMark), QuoteIdentifier(n.Name)+"."))
 		}
 	}
-	if len(s.path.searched) > 1 {
+	if len(s.path.searched) > 1 || s.HasTemporary() {
 		for _, rel := range s.Relations {
 			add(rel.Name, s.path.find("", BareName(rel.Name), s.taken))
 		}
@@ -99,10 +99,15 @@ func (s *Schema) qualifiers(visible []*Namespace) string {
 // storedNames returns the stored names that a text can mean when the statement runs.
 func (r *resolver) storedNames(name expr) expr {
 	p := r.schema.path
-	if p.all == nil && p.database == FirstDatabaseOID {
+	if p.all == nil && p.database == FirstDatabaseOID && !r.schema.HasTemporary() {
 		return name
 	}
 	var pairs strings.Builder
+	if r.schema.HasTemporary() {
+		for _, name := range []string{"", "pg_temp", TemporarySchema.Name} {
+			pairs.WriteString(pgfunc.Pair(name, TemporaryPrefix))
+		}
+	}
 	for _, n := range p.searched {
 		pairs.WriteString(pgfunc.Pair("", n.Stored("")))
 	}

@@ -29,6 +29,8 @@ type Schema struct {
 	keys map[string]int
 	// deferrable counts the tables with DeferrableKeys.
 	deferrable int
+	// temporary counts the temporary relations.
+	temporary int
 }
 
 // Clone returns a copy that can be changed with Add and Remove until it is shared.
@@ -51,6 +53,9 @@ func (s *Schema) Clone() *Schema {
 func (s *Schema) Add(rel *Relation) {
 	s.Remove(rel.Name)
 	s.Relations[FoldName(rel.Name)] = rel
+	if IsTemporary(rel.Name) {
+		s.temporary++
+	}
 	for _, name := range rel.references {
 		s.dependents[name] = append(slices.Clip(s.dependents[name]), rel)
 	}
@@ -69,6 +74,9 @@ func (s *Schema) Remove(name string) {
 		return
 	}
 	delete(s.Relations, FoldName(name))
+	if IsTemporary(rel.Name) {
+		s.temporary--
+	}
 	if rel.DeferrableKeys() != nil {
 		s.deferrable--
 	}

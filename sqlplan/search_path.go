@@ -13,7 +13,6 @@ import (
 type SearchPath struct {
 	Database uint32 // its object id
 	User     string // what $user stands for
-	Temp     string // the name of the session's schema for temporary objects, "" for none
 	setting  string
 	changed  bool // setting replaces DefaultSearchPath
 }
@@ -82,27 +81,24 @@ func (p SearchPath) in(all *Namespaces) *path {
 		case systemSchemas[name] != 0:
 			x.listed = append(x.listed, &Namespace{OID: systemSchemas[name], Name: name})
 		case n == nil:
-			missing = missing || name != "pg_temp"
+			missing = true
 		case !slices.Contains(x.searched, n):
 			x.listed, x.searched = append(x.listed, n), append(x.searched, n)
 		}
 	}
 	// Version 0.1.0 ignores the setting. So its users keep public until a schema of their path exists or, if the path names only
 	// system schemas, until any other does.
-	if public := x.schema(publicName); x.searched == nil && x.database == FirstDatabaseOID && public != nil {
+	if public := x.schema(publicName); !slices.ContainsFunc(x.searched, isPermanent) && x.database == FirstDatabaseOID && public != nil {
 		if missing {
 			x.listed = append(x.listed, public)
 		}
 		other := func(n *Namespace) bool { return n != public && !strings.HasPrefix(n.Name, "pg_") }
 		if missing || !slices.ContainsFunc(all.Schemas(x.database), other) {
-			x.searched = []*Namespace{public}
+			x.searched = append(x.searched, public)
 		}
 	}
 	if len(x.searched) > 0 {
 		x.target = x.searched[0]
-	}
-	if temp := x.schema("pg_temp"); temp != nil && !slices.Contains(x.searched, temp) {
-		x.searched = slices.Insert(x.searched, 0, temp)
 	}
 	return x
 }
@@ -116,8 +112,8 @@ func (s *Schema) along(p SearchPath) *Schema {
 
 // schema returns a schema for the objects of users, nil if there is none.
 func (p *path) schema(name string) *Namespace {
-	if name == "pg_temp" {
-		name = p.Temp
+	if name == "pg_temp" || name == TemporarySchema.Name {
+		return TemporarySchema
 	}
 	return p.all.Named(p.database, name)
 }
@@ -154,6 +150,9 @@ func (p *path) candidates(schema, name string) (stored []string) {
 
 // find returns the first candidate that exists. If none does, it returns a stored name that no object has.
 func (p *path) find(schema, name string, exists func(stored string) bool) string {
+	if schema == "" && !p.lists(TemporarySchema.Name) && exists(TemporaryPrefix+name) {
+		return TemporaryPrefix + name
+	}
 	list := p.candidates(schema, name)
 	if len(list) == 0 {
 		return nowhere + name
@@ -212,6 +211,7 @@ func (r *resolver) place(t *tableRef) bool {
 		r.fail(t.pos, errcode.InsufficientPrivilege, "permission denied to create \"%s\"", t.shown()).WithDetail("The system catalogues cannot be changed.")
 	case n == nil || n.Database == 0:
 		r.fail(t.pos, errcode.InvalidSchemaName, "no schema has been selected to create in")
+	case n == TemporarySchema && !r.allKnow(t.pos, "a temporary relation"):
 	case n.Key == publicName || r.allKnow(t.pos, "another database"):
 		t.name, t.written = n.Stored(BareName(t.name)), false
 	}
@@ -247,7 +247,7 @@ func (p *path) readable(message string) string {
 	parts := strings.Split(message, pgfunc.KeyOpen)
 	for i := 1; i < len(parts); i++ {
 		prefix, rest := pgfunc.SplitStored(pgfunc.KeyOpen + parts[i])
-		if n := p.all.Of(prefix); prefix != "" && n != nil && !slices.Contains(p.searched, n) && !strings.HasSuffix(parts[i-1], `"`) {
+		if n := p.all.Of(prefix); prefix != "" && n != nil && n != TemporarySchema && !slices.Contains(p.searched, n) && !strings.HasSuffix(parts[i-1], `"`) {
 			rest = QuoteIdentifier(n.Name) + "." + rest
 		}
 		parts[i] = rest

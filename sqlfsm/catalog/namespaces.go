@@ -24,7 +24,11 @@ func (f *filler) namespaces() {
 	}
 	f.exec("CREATE TABLE prefixes (prefix TEXT PRIMARY KEY, namespace INTEGER) WITHOUT ROWID")
 	moved := false
-	for _, n := range f.schema.Namespaces.Schemas(f.database) {
+	schemas := f.schema.Namespaces.Schemas(f.database)
+	if f.schema.HasTemporary() {
+		schemas = append(schemas, sqlplan.TemporarySchema)
+	}
+	for _, n := range schemas {
 		if n.Name != "public" {
 			f.insert("pg_namespace", "oid, nspname, nspowner", value.Int(int64(n.OID)), value.String(n.Name), value.Int(ownerOID))
 		}
@@ -39,6 +43,7 @@ func (f *filler) namespaces() {
 		f.exec(fmt.Sprintf(moveRows, t[0], t[1], t[2], pgfunc.KeyOpen, pgfunc.KeyClose, publicOID))
 	}
 	f.exec(moveParts)
+	f.exec(fmt.Sprintf("UPDATE pg_class SET relpersistence = 't' WHERE relnamespace = %d", sqlplan.TemporarySchema.OID))
 }
 
 // moveRows finds the prefix anywhere in a name, because that of an array type begins with an underscore.

@@ -10,7 +10,7 @@ CREATE VIEW information_schema.schemata AS
 SELECT current_database(), nspname, pg_get_userbyid(nspowner), NULL, NULL, NULL, NULL FROM pg_catalog.pg_namespace;
 
 CREATE VIEW information_schema.tables AS
-SELECT current_database(), n.nspname, c.relname, CASE WHEN c.relkind = 'v' THEN 'VIEW' ELSE 'BASE TABLE' END,
+SELECT current_database(), n.nspname, c.relname, CASE WHEN c.relpersistence = 't' THEN 'LOCAL TEMPORARY' WHEN c.relkind = 'v' THEN 'VIEW' ELSE 'BASE TABLE' END,
   NULL, NULL, NULL, NULL, NULL, CASE WHEN c.relkind = 'v' THEN 'NO' ELSE 'YES' END, 'NO', NULL
 FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
 WHERE c.relkind IN ('r', 'v');
