@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
+	"math"
 	"slices"
 	"time"
 
@@ -142,12 +143,12 @@ func (n *Node) execute(ctx context.Context, kind sqlfsm.Kind, statements []sqlpl
 	results, err := n.executeCommand(ctx, kind, statements, quick)
 	if quick && hasCode(err, errcode.StatementTooComplex) {
 		// It holds up nobody as a transaction, and can be cancelled there. If that cannot execute it, all wait for it.
-		if results, err = n.executeLocked(ctx, statements); hasCode(err, errcode.ProgramLimitExceeded, errcode.FeatureNotSupported, errcode.SerializationFailure) {
+		if results, err = n.executeLocked(ctx, statements, maxCommandBytes); hasCode(err, errcode.ProgramLimitExceeded, errcode.FeatureNotSupported, errcode.SerializationFailure) {
 			return n.executeCommand(ctx, kind, statements, false)
 		}
 	}
 	if quick && hasCode(err, errcode.UniqueViolation) && n.deferrable(err) {
-		return n.executeLocked(ctx, statements) // the log checks such a key at each row, and not after the statement
+		return n.executeLocked(ctx, statements, math.MaxInt) // the log checks such a key at each row, and not after the statement
 	}
 	if quick && hasCode(err, errcode.ForeignKeyViolation) {
 		err = n.explainForeignKey(ctx, statements, err)
@@ -206,7 +207,7 @@ func (n *Node) executeCommand(ctx context.Context, kind sqlfsm.Kind, statements 
 		return sqlfsm.AppendCommand(nil, h, statements)
 	})
 	if errors.Is(out.Err, driver.ErrLocked) {
-		return n.executeLocked(ctx, statements)
+		return n.executeLocked(ctx, statements, math.MaxInt)
 	}
 	return sqlplan.JoinResults(statements, out.Results), clientSchemaError(out.Err)
 }

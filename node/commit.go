@@ -1,7 +1,10 @@
 package node
 
 import (
+	"cmp"
+	"context"
 	"errors"
+	"time"
 
 	"github.com/quorate/quorate/internal/errcode"
 	"github.com/quorate/quorate/pgwire"
@@ -18,6 +21,9 @@ func (t *transaction) Commit() error {
 		}
 	}
 	if err := t.dropOnCommit(); err != nil {
+		return err
+	}
+	if err := t.lockSchema(); err != nil {
 		return err
 	}
 	other, err := t.SaveTemporary()
@@ -48,9 +54,24 @@ func (t *transaction) dropOnCommit() error {
 }
 
 // propose commits what the transaction has changed in the database.
-func (t *transaction) propose() error {
+func (t *transaction) propose() (err error) {
 	if !t.Changed() {
 		return nil
+	}
+	ahead := false
+	defer func() {
+		if ahead && err != nil {
+			go t.node.dropPieces(t.locks.Number)
+		}
+	}()
+	err = t.Encode(func(p sqlfsm.Piece) error {
+		ahead = true
+		return cmp.Or(t.node.proposePiece(t.ctx, t.locks.Number, p), t.ctx.Err())
+	})
+	if hasCode(err, errcode.StatementCompletionUnknown) {
+		return errNotExecuted(errcode.CannotConnectNow, whyNoQuorum) // pieces have no effect
+	} else if err != nil {
+		return err
 	}
 	out := t.node.propose(t.ctx, func(h *sqlfsm.Header) []byte {
 		data := t.AppendTransaction(nil, h, t.id())
@@ -62,6 +83,22 @@ func (t *transaction) propose() error {
 		return e.WithHint("Ask any member: SELECT quorate_transaction_status('%s').", t.ID())
 	}
 	return out.Err
+}
+
+func (n *Node) proposePiece(ctx context.Context, transaction uint64, p sqlfsm.Piece) error {
+	return n.propose(ctx, func(h *sqlfsm.Header) []byte { return sqlfsm.AppendPiece(nil, h, transaction, p) }).Err
+}
+
+// dropPieces deletes what a transaction has sent ahead of a COMMIT that has failed. It tries until the node stops, whose next start
+// deletes them too.
+func (n *Node) dropPieces(transaction uint64) {
+	for n.proposePiece(context.Background(), transaction, sqlfsm.Piece{}) != nil {
+		select {
+		case <-n.stopped:
+			return
+		case <-time.After(n.cfg.QuorumTimeout):
+		}
+	}
 }
 
 // Temporary implements pgwire.Transaction.

@@ -27,8 +27,6 @@ var isolationDifferences = map[string]string{
 	"at SERIALIZABLE all of a table counts as read, and only COMMIT fails": `
 skew/a report between two writers, serializable
 snapshots/serializable, only one reads what the other writes`,
-	"the message does not name the foreign key, the index or a deleted row": `
-ddl/new index waits for a writer`,
 	"a delete of a parent does not wait for the delete of its child": `
 references/deleted child`,
 	"an insert does not wait for a change of the row that has its key": `
@@ -49,8 +47,6 @@ ddl/new column waits for a reader
 tables/statements during access exclusive
 tables/later statements wait behind the lock
 timeouts/lock_timeout of a table lock`,
-	"only one transaction at a time changes the schema": `
-ddl/other tables do not wait`,
 	"locks are held until the transaction ends, also after ROLLBACK TO": `
 deadlocks/the loser tries again since the savepoint
 deadlocks/after a savepoint

@@ -12,9 +12,10 @@ import (
 
 // executeLocked executes statements of which some may write rows that transactions have locked: as a transaction that waits
 // for them. If it fails because rows have changed, or in a deadlock, it begins again, because nobody has seen its results.
-func (n *Node) executeLocked(ctx context.Context, statements []sqlplan.Bound) (results []value.Result, err error) {
+// most limits the bytes of the changed rows.
+func (n *Node) executeLocked(ctx context.Context, statements []sqlplan.Bound, most int) (results []value.Result, err error) {
 	for range statementAttempts {
-		results, err = n.executeOnce(ctx, statements)
+		results, err = n.executeOnce(ctx, statements, most)
 		var e *errcode.Error
 		if !errors.As(err, &e) || e.Code != errcode.SerializationFailure && e.Code != errcode.DeadlockDetected {
 			break
@@ -23,15 +24,19 @@ func (n *Node) executeLocked(ctx context.Context, statements []sqlplan.Bound) (r
 	return results, err
 }
 
-func (n *Node) executeOnce(ctx context.Context, statements []sqlplan.Bound) ([]value.Result, error) {
-	t, err := n.Begin(ctx, pgwire.ReadCommitted, nil)
+func (n *Node) executeOnce(ctx context.Context, statements []sqlplan.Bound, most int) ([]value.Result, error) {
+	begun, err := n.Begin(ctx, pgwire.ReadCommitted, nil)
 	if err != nil {
 		return nil, err
 	}
+	t := begun.(*transaction)
 	defer t.Close()
 	var results []value.Result
 	version := statements[0].Plan.SchemaVersion
 	for _, b := range statements {
+		if t.Base() != statements[0].Plan.SchemaVersion && (len(statements) > 1 || !b.Plan.Schema) {
+			return nil, pgwire.ErrSchemaChanged
+		}
 		plan := *b.Plan
 		plan.SchemaVersion, b.Plan = version, &plan
 		result, err := t.Execute(b)
@@ -42,6 +47,9 @@ func (n *Node) executeOnce(ctx context.Context, statements []sqlplan.Bound) ([]v
 		if plan.Schema { // the next statements were planned with what it has made of the schema
 			version = t.Schema().Version
 		}
+	}
+	if t.Bytes() > most {
+		return nil, errcode.Newf(errcode.ProgramLimitExceeded, "the statement changes more than %d MiB of rows", most>>20)
 	}
 	if err := t.Commit(); err != nil {
 		return nil, err

@@ -39,6 +39,7 @@ type transaction struct {
 	since    uint64 // see sqlfsm.TransactionID
 	newest   bool   // the running statement has seen what was acknowledged before it
 	fresh    bool   // it has just begun, on the newest state
+	defines  bool   // it has executed DDL on the database
 	// temporary are the session's temporary relations, as of the beginning or of the commit.
 	temporary *sqlfsm.Temporary
 }
@@ -128,6 +129,9 @@ func (t *transaction) Refresh() error {
 // Execute implements pgwire.Transaction. After an error, parts of the statement may have been executed: nothing but a rollback
 // can follow.
 func (t *transaction) Execute(b sqlplan.Bound) (value.Result, error) {
+	if b.Plan.Schema {
+		return t.define(b)
+	}
 	if b.Plan.Parts == nil {
 		return t.executePart(b)
 	}
@@ -167,6 +171,11 @@ func (t *transaction) execute(b sqlplan.Bound) (value.Result, error) {
 		return t.read(b)
 	}
 	t.newest, t.fresh = false, false
+	if b.Rows != nil && !t.snapshot && t.TooOld() { // COPY does not move between its batches
+		if err := t.Transaction.Refresh(); err != nil {
+			return value.Result{}, err
+		}
+	}
 	numbers := t.BeginNumbers(len(b.Rows))
 	defer t.EndNumbers()
 	for range statementAttempts {
@@ -256,7 +265,7 @@ func (t *transaction) attempt(b sqlplan.Bound) (result value.Result, again bool,
 		}
 		return result, false, err
 	}
-	if (b.Plan.OneRow && !t.newest || b.Rows != nil) && t.Changes() > manyChanges && t.Verify() == nil {
+	if (b.Plan.OneRow && !t.newest || b.Rows != nil) && t.Changes() > manyChanges && t.VerifyAlone() == nil {
 		return result, false, nil
 	}
 	if err = t.Transaction.Refresh(); errors.Is(err, sqlfsm.ErrRowsChanged) {
@@ -290,13 +299,6 @@ var policies = map[sqlplan.WaitPolicy]locks.Policy{sqlplan.Wait: locks.Wait, sql
 
 var strengths = [...]locks.Mode{sqlplan.KeyShare: locks.ForKeyShare, sqlplan.Share: locks.ForShare, sqlplan.NoKeyUpdate: locks.ForNoKeyUpdate, sqlplan.Update: locks.ForUpdate}
 
-// Every transaction that has locks holds anyLock, which conflicts with nothing, so that the leader refuses DDL outside of
-// transactions. DDL in transactions holds schemaLock.
-var (
-	anyLock    = locks.Lock{Name: locks.Name{Space: sqlfsm.SchemaSpace, Key: 1}, Mode: locks.AccessShare}
-	schemaLock = locks.Lock{Name: locks.Name{Space: sqlfsm.SchemaSpace, Key: 2}, Mode: locks.Exclusive}
-)
-
 // lock gets the locks of a statement. The result has an entry for each of wanted.
 func (t *transaction) lock(wanted []sqlfsm.RowLock, policy locks.Policy) (locks.Grant, error) {
 	var list []locks.Lock
@@ -304,13 +306,10 @@ func (t *transaction) lock(wanted []sqlfsm.RowLock, policy locks.Policy) (locks.
 		list = append(list, locks.Lock{Name: locks.Name{Space: l.Space, Key: l.Key}, Mode: strengths[l.Strength]})
 	}
 	for _, table := range t.ChangedTables() {
-		list = append(list, locks.Lock{Name: locks.Name{Space: sqlfsm.Space(table)}, Mode: locks.RowExclusive})
+		list = append(list, tableLock(table, locks.RowExclusive))
 	}
 	for _, table := range t.DefinedTables() {
-		list = append(list, locks.Lock{Name: locks.Name{Space: sqlfsm.Space(table)}, Mode: locks.AccessExclusive})
-	}
-	if t.Defines() {
-		list = append(list, schemaLock)
+		list = append(list, tableLock(table, locks.AccessExclusive))
 	}
 	if len(list) == 0 {
 		return locks.Grant{}, nil
@@ -351,7 +350,7 @@ func (t *transaction) LockTable(x *sqlplan.LockTable) error {
 		if sqlplan.IsTemporary(table) {
 			continue
 		}
-		list = append(list, locks.Lock{Name: locks.Name{Space: sqlfsm.Space(table)}, Mode: locks.Mode(x.Mode)})
+		list = append(list, tableLock(table, locks.Mode(x.Mode)))
 	}
 	policy := locks.Wait
 	if x.NoWait {

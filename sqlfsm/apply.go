@@ -203,6 +203,11 @@ func (f *FSM) runBatch(entries []Entry, results []Result, known *batchFailure) (
 		if e.Members != nil {
 			f.nodes.Retain(e.Members, e.Index)
 		}
+		if e.Members != nil || e.Data != nil && r.Header.Kind == KindRegister {
+			if err := f.dropAbandonedPieces(); err != nil {
+				return 0, err
+			}
+		}
 		f.meta.index, f.meta.term = e.Index, e.Term
 		f.ring.note(e.Index, f.meta.effects)
 		now := time.Now()
@@ -262,7 +267,7 @@ func (f *FSM) applyEntry(e *Entry, r *Result, known *batchFailure) error {
 	switch r.Header.Kind {
 	case KindBarrier:
 		return f.applyOnce(e, r, known)
-	case KindSQL, KindLoad, KindLevel, KindClock, KindTransaction, KindNumbers, KindOutcome:
+	case KindSQL, KindLoad, KindLevel, KindClock, KindTransaction, KindNumbers, KindOutcome, KindPiece:
 		f.effects.begin(e.Index, f.meta.effects)
 		f.sequences.Begin()
 		err = f.applyOnce(e, r, known)
@@ -288,6 +293,8 @@ func (f *FSM) applySQL(e *Entry, r *Result, known *batchFailure) error {
 		run = f.reserveNumbers
 	case r.Header.Kind == KindOutcome:
 		run = f.tellOutcome
+	case r.Header.Kind == KindPiece:
+		run = f.storePiece
 	case r.Header.SchemaVersion != f.meta.schemaVersion:
 		r.Err = ErrSchemaChanged
 		return nil
@@ -309,6 +316,7 @@ func (f *FSM) applySQL(e *Entry, r *Result, known *batchFailure) error {
 	if err := f.runOwn(f.own.savepoint); err != nil {
 		return err
 	}
+	f.budget.quick = false
 	before := f.writer.schema
 	clear(f.changes.before)
 	defined, err := run(e, r)
@@ -318,7 +326,7 @@ func (f *FSM) applySQL(e *Entry, r *Result, known *batchFailure) error {
 	if err != nil {
 		f.writer.schema = before
 		f.sequences.Fail()
-		if refused := (*errcode.Error)(nil); errors.As(err, &refused) && refused.Code == errcode.StatementTooComplex {
+		if refused := (*errcode.Error)(nil); errors.As(err, &refused) && refused.Code == errcode.StatementTooComplex && f.budget.quick {
 			f.sequences.Rewind() // its node executes it again
 		}
 	}

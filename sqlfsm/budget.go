@@ -76,6 +76,7 @@ type budget struct {
 	changingRows bool
 	// The limits that the statement has exceeded.
 	tooLong, tooLarge, tooMuchHeld bool
+	quick                          bool // the last statement had sqlplan.Bound.Quick
 }
 
 func (b *budget) reset() {
@@ -86,7 +87,7 @@ func (b *budget) reset() {
 
 // start begins counting for a statement.
 func (b *budget) start(p *prepared, s *statement) {
-	b.weight, b.stepLimit = 1, b.maxSteps
+	b.weight, b.stepLimit, b.quick = 1, b.maxSteps, s.quick
 	if s.schema {
 		b.stepLimit *= definitionFactor
 	} else if s.quick {

@@ -17,8 +17,7 @@ type rowWriter struct {
 	only       sqlite.RowsOnly
 	statements map[string]*sqlite.Stmt
 	found      *foundRow // by the running statement; nil: none runs
-	// moved are the rows that got another rowid than in the transaction, with the new one.
-	moved map[rowName]int64
+	moved      movedRows
 }
 
 // foundRow is what the preupdate hook has seen.
@@ -85,8 +84,8 @@ func (x *executor) changeRows(next func(c *rowChange) (*rowTable, error)) error 
 		if t == nil {
 			return nil
 		}
-		if n, ok := x.rows.moved[rowName{table: t.name, number: c.number}]; ok && c.kind != rowAppend {
-			c.number = n
+		if c.kind != rowAppend {
+			c.number = x.rows.moved.number(t.name, c.number)
 		}
 		err = x.changeRow(t, &c)
 		if err == errTaken {
@@ -163,12 +162,10 @@ func (x *executor) changeRow(t *rowTable, c *rowChange) error {
 	err = s.Run(args...)
 	if e := (*sqlite.Error)(nil); c.kind == rowAppend && errors.As(err, &e) && e.Code == sqlite.ConstraintRowID {
 		args[len(args)-1] = value.Value{}
-		if err = s.Run(args...); err == nil {
-			if x.rows.moved == nil {
-				x.rows.moved = make(map[rowName]int64)
-			}
-			x.rows.moved[rowName{table: t.name, number: c.number}] = x.writer.db.LastInsertRowID()
-		}
+		err = s.Run(args...)
+	}
+	if err == nil && c.kind == rowAppend && x.writer.db.LastInsertRowID() != c.number {
+		x.rows.moved.move(t.name, c.number, x.writer.db.LastInsertRowID())
 	}
 	x.rows.found = nil
 	var e *sqlite.Error

@@ -103,7 +103,11 @@ func (t *Transaction) missingKey(table string, key *sqlplan.Constraint, to []str
 func (t *Transaction) wrote(table string) bool {
 	for _, l := range t.levels {
 		for _, p := range l.parts {
-			for _, r := range p.rows.list {
+			rows, err := p.rows.load()
+			if err != nil {
+				return true // it only decides the words of an error
+			}
+			for _, r := range rows.list {
 				if r.name.table == table && r.row != nil && r.changes() {
 					return true
 				}

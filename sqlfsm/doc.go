@@ -22,6 +22,7 @@
 //	_quorate_user_types the types of CREATE TYPE (usertypes.go)
 //	_quorate_changes  the last entry that has changed each table (lastchanges.go)
 //	_quorate_outcomes which transactions were committed, for clients that ask (outcomes.go)
+//	_quorate_pieces   the changes of large transactions, until their COMMIT (pieces.go)
 //
 // The row of _quorate_meta is updated in the SQLite transaction that applies the entries. So the file always is at
 // exactly one index. After a power loss it may be at an earlier one (synchronous=NORMAL), and the node applies the rest

@@ -28,7 +28,7 @@ const nextType = "next"
 
 // storeIDs creates the tables of comments, sequences and ids, with the ids that are valid now.
 func (f *FSM) storeIDs() error {
-	if err := f.writer.script(createObjects + createComments + createChanges + createOutcomes + createSequences + createUserTypes + createNamespaces); err != nil {
+	if err := f.writer.script(createObjects + createComments + createChanges + createOutcomes + createSequences + createUserTypes + createNamespaces + createPieces); err != nil {
 		return err
 	}
 	f.changes.forget()

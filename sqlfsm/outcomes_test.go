@@ -21,6 +21,7 @@ func TestOldOutcomes(t *testing.T) {
 			t.Fatal(err)
 		}
 		id.Session = h.Session
+		tx.encode()
 		e.Data = tx.AppendTransaction(nil, &h, id)
 		tx.Close()
 		return r.apply(e)

@@ -94,11 +94,12 @@ type rowState struct {
 
 // rowStates are the rows that a transaction has changed or locked.
 type rowStates struct {
-	tables map[string]*rowTable
-	base   uint64 // the version of the schema with which tables was last compared
-	byName map[rowName]*rowState
-	list   []*rowState // in the order of their first change
-	bytes  int         // about what they take in the log
+	tables  map[string]*rowTable
+	base    uint64 // the version of the schema with which tables was last compared
+	byName  map[rowName]*rowState
+	list    []*rowState  // in the order of their first change
+	bytes   int          // about what they take in the log
+	spilled *spilledRows // if set, byName and list are empty
 }
 
 func (s *rowStates) state(name rowName, key []value.Value, existed bool, before uint64) *rowState {
@@ -133,23 +134,15 @@ func (s *rowStates) addAll(w *workspace) error {
 
 // written reports whether rows of the database were changed, not only locked.
 func (s *rowStates) written() bool {
+	if s.spilled != nil {
+		return s.spilled.written
+	}
 	return slices.ContainsFunc(s.list, func(r *rowState) bool { return r.changes() && !sqlplan.IsTemporary(r.name.table) })
 }
 
 // changes reports whether the row was changed, not only locked.
 func (r *rowState) changes() bool {
 	return r.existed != (r.row != nil) || r.row != nil && slices.Contains(r.changed, true)
-}
-
-// renumber gives rows other rowids.
-func (s *rowStates) renumber(moved map[rowName]int64) {
-	clear(s.byName)
-	for _, r := range s.list {
-		if n, ok := moved[r.name]; ok {
-			r.name.number = n
-		}
-		s.byName[r.name] = r
-	}
 }
 
 // add adds an event.

@@ -1,6 +1,7 @@
 package sqlfsm
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/binary"
@@ -34,6 +35,12 @@ type Transaction struct {
 	modes     *constraintModes
 	temporary *Temporary // that it began with, or nil
 	ids       temporaryIDs
+	defining  *sqlplan.Plan // see Defining
+	continued bool          // a part of it was kept
+	spilled   spillFile
+	// encoded are the parts for the entry of the COMMIT, and pieces counts those that were sent ahead.
+	encoded []byte
+	pieces  uint64
 }
 
 type transactionLevel struct {
@@ -153,6 +160,12 @@ func (t *Transaction) start() error {
 // Schema returns the schema that the transaction sees. Statements must be planned with it.
 func (t *Transaction) Schema() *sqlplan.Schema { return t.shown.schema }
 
+// Base returns the version of the database's schema on which the transaction is.
+func (t *Transaction) Base() uint64 { return t.base }
+
+// Defining is called before the parts of DDL are executed. The transaction can move to a newer schema only while the plan is valid for it.
+func (t *Transaction) Defining(whole *sqlplan.Plan) { t.defining, t.continued = whole, false }
+
 // Index returns the index of the state that the transaction sees, apart from its own changes.
 func (t *Transaction) Index() uint64 { return t.index }
 
@@ -251,7 +264,10 @@ func (t *Transaction) Execute(b sqlplan.Bound) (result value.Result, err error) 
 	w.events, w.notified = w.events[:0], notifications{}
 	t.numbers.begin()
 	if s.schema {
-		t.last.temporary = b.Plan.DefinesTemporary()
+		t.last.temporary, t.last.whole = b.Plan.DefinesTemporary(), cmp.Or(t.defining, b.Plan)
+		if t.last.temporary || t.continued {
+			t.last.whole = nil
+		}
 		t.last.statement, t.last.micros = &b, w.writer.micros
 		rand.Read(t.last.seed[:])
 		err = t.define(t.last)
@@ -271,9 +287,9 @@ func (t *Transaction) Execute(b sqlplan.Bound) (result value.Result, err error) 
 			err = t.checkNotifications()
 		}
 	}
-	if err == nil && t.size()+t.last.rows.bytes > transactionBytes {
-		err = errcode.Newf(errcode.ProgramLimitExceeded, "the transaction changes more than %d MiB of rows", transactionBytes>>20).
-			WithHint("Split it into smaller transactions.")
+	if err == nil && t.heldBytes() > transactionBytes {
+		err = errcode.Newf(errcode.ProgramLimitExceeded, "the transaction holds more than %d MiB of changed rows in memory", transactionBytes>>20).
+			WithHint("Release savepoints, make deferred unique constraints immediate, or split the transaction.")
 	}
 	if err != nil {
 		err = t.explainWrite(err)
@@ -302,22 +318,31 @@ func (w *workspace) runRows(s *statement, rows [][]value.Value, result *value.Re
 	return nil
 }
 
-// transactionBytes bounds what a transaction takes in the log, which a command's limit does too (package node).
+// transactionBytes bounds the changed rows that a transaction cannot spill.
 const transactionBytes = 31 << 20
 
 // Changes returns in how many rows the transaction has met a change, without the last statement.
 func (t *Transaction) Changes() (n int) {
-	for _, l := range t.levels {
-		for _, p := range l.parts {
-			n += len(p.rows.list)
+	for p := range t.parts() {
+		if n += len(p.rows.list); p.rows.spilled != nil {
+			n += p.rows.spilled.count
 		}
 	}
 	return n
 }
 
-func (t *Transaction) size() (n int) {
-	for _, l := range t.levels {
-		for _, p := range l.parts {
+// Bytes returns about how much the changed rows take in the log.
+func (t *Transaction) Bytes() (n int) {
+	for p := range t.parts() {
+		n += p.rows.bytes
+	}
+	return n
+}
+
+// heldBytes is Bytes for the rows in memory.
+func (t *Transaction) heldBytes() (n int) {
+	for p := range t.parts() {
+		if p.rows.spilled == nil {
 			n += p.rows.bytes
 		}
 	}
@@ -385,7 +410,12 @@ func (t *Transaction) Keep() error {
 		}
 	}
 	t.levels[len(t.levels)-1].add(t.last)
+	t.continued = t.continued || t.defining != nil && t.last.whole != nil
 	t.last = nil
+	if err := t.spill(); err != nil {
+		t.lost = true
+		return err
+	}
 	if t.lost || t.ended {
 		return nil
 	}
@@ -394,7 +424,7 @@ func (t *Transaction) Keep() error {
 
 // add adds a part. Changes of rows that follow others become one part with them.
 func (l *transactionLevel) add(p *transactionPart) {
-	if n := len(l.parts); n > 0 && p.statement == nil && l.parts[n-1].statement == nil {
+	if n := len(l.parts); n > 0 && p.statement == nil && l.parts[n-1].statement == nil && p.rows.spilled == nil && l.parts[n-1].rows.spilled == nil {
 		l.parts[n-1].rows.merge(&p.rows)
 		l.parts[n-1].notified.join(&p.notified)
 		return
@@ -452,12 +482,13 @@ func (t *Transaction) Release(savepoint int) {
 		}
 	}
 	t.levels = t.levels[:savepoint]
+	if len(into.parts) > 0 {
+		t.spill() // after a failure the rows stay in memory
+	}
 }
 
-// AppendTransaction appends the encoded command that commits the transaction to dst. The transaction has no
-// savepoints any more.
+// AppendTransaction appends the encoded command that commits the transaction to dst, after Encode.
 func (t *Transaction) AppendTransaction(dst []byte, h *Header, id TransactionID) []byte {
-	t.Release(1)
 	own := *h
 	own.Kind, own.SchemaVersion = KindTransaction, t.base
 	dst = binary.AppendUvarint(appendHeader(dst, &own), id.Number)
@@ -467,9 +498,10 @@ func (t *Transaction) AppendTransaction(dst []byte, h *Header, id TransactionID)
 	if t.reads != nil {
 		dst = appendReads(dst, t.index, t.reads)
 	}
-	for _, p := range t.levels[0].parts {
-		dst = p.append(dst)
+	if t.pieces > 0 {
+		dst = binary.AppendUvarint(append(dst, partPieces), t.pieces)
 	}
+	dst = append(dst, t.encoded...)
 	if positions := t.numbers.positions(); positions != nil {
 		dst = (&transactionPart{statement: positions}).append(dst)
 	}

@@ -55,6 +55,13 @@ func (o own) run(sql string) string {
 	return fmt.Sprint(r.Affected)
 }
 
+// encode encodes a transaction that fits into one entry.
+func (o own) encode() {
+	if err := o.Encode(func(Piece) error { return fmt.Errorf("the transaction has pieces") }); err != nil {
+		o.t.Fatal(err)
+	}
+}
+
 // entry ends the transaction and returns its entry.
 func (o own) entry(l *log) Entry {
 	e := l.entry()
@@ -62,6 +69,7 @@ func (o own) entry(l *log) Entry {
 	if err != nil {
 		o.t.Fatal(err)
 	}
+	o.encode()
 	e.Data = o.AppendTransaction(nil, &h, TransactionID{Number: 1})
 	o.Close()
 	return e

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/internal/errcode"
+	"github.com/quorate/quorate/internal/feature"
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/sqlplan"
 )
@@ -20,6 +21,7 @@ import (
 //	identified: uvarint TransactionID.Since; the client may ask for the outcome
 //	reads:      for SERIALIZABLE, a list with the index of the snapshot, and the list of the tables that were read
 //	notifications:  uvarint count; each: uvarint process id | channel | payload
+//	pieces:     uvarint count of the pieces whose parts come here (pieces.go)
 //
 // The header has the version of the schema that the transaction has used. If that is not the present one, DDL is refused,
 // and tables must be defined as before.
@@ -31,6 +33,7 @@ const (
 	partReads
 	partIdentified
 	partNotifications
+	partPieces
 )
 
 // transactionPart is one part: rows, or a statement. Its notifications come after all parts.
@@ -38,6 +41,7 @@ type transactionPart struct {
 	rows      rowStates
 	statement *sqlplan.Bound
 	defined   *publishedSchema // by the statement
+	whole     *sqlplan.Plan    // of which the statement is the first DDL, or nil
 	base      uint64           // the version of the database's schema on which it has defined that
 	temporary bool             // the statement defines temporary relations,
 	firstID   int64            // whose object ids begin here
@@ -103,11 +107,27 @@ func (f *FSM) runTransaction(e *Entry, r *Result) (defined bool, err error) {
 	d.data, d.err = e.Data[headerBytes:], nil
 	id := TransactionID{Session: r.Header.Session, Number: d.uvarint()}
 	f.rows.moved = nil
-	f.budget.reset()
 	f.highest = false
+	return f.runParts(e, r, d, id)
+}
+
+// runParts is runTransaction for the parts in the entry or in its pieces.
+func (f *FSM) runParts(e *Entry, r *Result, d *decoder, id TransactionID) (defined bool, err error) {
+	f.budget.reset()
 	same := r.Header.SchemaVersion == f.meta.schemaVersion
 	for len(d.data) > 0 && d.err == nil && err == nil {
 		switch d.byte() {
+		case partPieces:
+			count := d.uvarint()
+			if d != &f.decoder || f.meta.level < feature.ClockReset {
+				d.fail()
+				break
+			}
+			err = f.runPieces(pieceOwner(&r.Header, id.Number), count, func(parts []byte) error {
+				more, err := f.runParts(e, r, &decoder{data: parts}, id)
+				defined = defined || more
+				return err
+			})
 		case partRows:
 			err = f.applyRows(d, same)
 			if err == nil && f.highest {

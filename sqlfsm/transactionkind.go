@@ -11,13 +11,16 @@ const KindNumbers Kind = 7
 // KindOutcome asks for the outcome of a transaction (outcomes.go). It needs feature.ClockReset.
 const KindOutcome Kind = 8
 
+// KindPiece stores a piece of a large transaction (pieces.go). It needs feature.ClockReset.
+const KindPiece Kind = 9
+
 // ChangesRows reports whether a command may change rows that the leader cannot know: it is not the COMMIT of a transaction.
 func ChangesRows(data []byte) bool {
 	if len(data) < headerBytes {
 		return true
 	}
 	switch Kind(data[1]) {
-	case KindTransaction, KindNumbers, KindOutcome, KindRegister, KindBarrier:
+	case KindTransaction, KindNumbers, KindOutcome, KindPiece, KindRegister, KindBarrier:
 		return false
 	}
 	return true

@@ -2,6 +2,7 @@ package sqlfsm
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/quorate/quorate/internal/errcode"
 	"github.com/quorate/quorate/internal/sqlite"
@@ -19,24 +20,32 @@ func (t *Transaction) Refresh() error {
 	return t.explainWrite(t.remake(true))
 }
 
-// Verify returns an error if the last statement could not be executed on the newest state, or would have met other rows.
-func (t *Transaction) Verify() error {
+// TooOld reports whether so much was written to the database that statements fail until Refresh.
+func (t *Transaction) TooOld() bool {
+	t.reader.mu.Lock()
+	defer t.reader.mu.Unlock()
+	return t.tooOld()
+}
+
+// VerifyAlone is Verify without the transaction's earlier statements. It costs less, but may fail because it needs them.
+func (t *Transaction) VerifyAlone() error {
 	last := &transactionPart{rows: rowStates{tables: t.last.rows.tables, base: t.last.rows.base}}
 	for _, r := range t.last.rows.list {
 		if !t.has(r.name) {
 			last.rows.list = append(last.rows.list, r)
 		}
 	}
-	err := t.verify(last)
+	return t.verify(last)
+}
+
+// Verify returns an error if the last statement could not be executed on the newest state, or would have met other rows.
+func (t *Transaction) Verify() error {
+	err := t.VerifyAlone()
 	if err == nil || !t.Changed() && t.Changes() == 0 && t.shown == t.levels[0].shown {
 		return err
 	}
 	// The statement may need what the transaction has done before.
-	var parts []*transactionPart
-	for _, l := range t.levels {
-		parts = append(parts, l.parts...)
-	}
-	return t.verify(append(parts, t.last)...)
+	return t.verify(append(slices.Collect(t.parts()), t.last)...)
 }
 
 // verify makes the changes of parts on the newest state.
@@ -128,7 +137,9 @@ func (t *Transaction) tryRemake(newest bool) error {
 			return err
 		}
 	}
-	t.renumber()
+	if err := t.renumber(); err != nil {
+		return err
+	}
 	t.numbers.goOn()
 	return changed
 }
@@ -136,7 +147,7 @@ func (t *Transaction) tryRemake(newest bool) error {
 // repeat makes the changes of a part again.
 func (t *Transaction) repeat(p *transactionPart) error {
 	if p.statement != nil {
-		if p.base != t.base && !p.temporary {
+		if p.base != t.base && p.whole != nil && !p.whole.ValidFor(t.shown.schema) {
 			return errSchemaConflict()
 		}
 		return t.define(p)
@@ -149,7 +160,11 @@ func (t *Transaction) repeat(p *transactionPart) error {
 		}
 		p.rows.base = t.base
 	}
-	list := p.rows.changes()
+	rows, err := p.rows.load()
+	if err != nil {
+		return err
+	}
+	list := rows.changes()
 	return t.w.changeRows(func(c *rowChange) (*rowTable, error) {
 		if len(list) == 0 {
 			return nil, nil
@@ -168,18 +183,19 @@ func errSchemaConflict() *errcode.Error {
 }
 
 // renumber gives rows whose rowid is no column the numbers that they have got on the newer state.
-func (t *Transaction) renumber() {
+func (t *Transaction) renumber() error {
 	moved := t.w.rows.moved
 	if len(moved) == 0 {
-		return
-	}
-	for _, l := range t.levels {
-		for _, p := range l.parts {
-			p.rows.renumber(moved)
-		}
-	}
-	if t.last != nil {
-		t.last.rows.renumber(moved)
+		return nil
 	}
 	t.w.rows.moved = nil
+	for p := range t.parts() {
+		if err := p.rows.renumber(moved); err != nil {
+			return err
+		}
+	}
+	if t.last == nil {
+		return nil
+	}
+	return t.last.rows.renumber(moved)
 }

@@ -107,6 +107,7 @@ type Plan struct {
 	Volatile bool
 	Warnings []string // sent as notices
 
+	options    *Options    // of DDL, for ValidFor
 	edits      []edit      // changes to the schema, for Schema.After
 	types      *UserTypes  // if set, they replace those of the schema
 	namespaces *Namespaces // likewise

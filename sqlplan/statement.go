@@ -67,6 +67,10 @@ func (s *Schema) Plan(text string, o Options) (*Plan, error) {
 	plan.UsesTimeZone = r.zoneUsed
 	plan.Volatile = r.volatile
 	plan.noteTemporary()
+	if plan.Schema {
+		options := o
+		plan.options = &options
+	}
 	return plan, nil
 }
 
