@@ -46,6 +46,8 @@ func (p *ImportProgress) HasTable(name string) bool {
 type ImportBatch struct {
 	Name   string
 	Format string // quorate, sqlite or postgresql
+	// Database and SearchPath are those of PostgreSQL's SQL at the text's beginning; "" for the defaults.
+	Database, SearchPath string
 	// Position and Line are those of the text's beginning, Reached those of its end.
 	Position int64
 	Line     int
@@ -112,6 +114,7 @@ func readBatch(r *http.Request) (ImportBatch, error) {
 	if batch.Format != "quorate" && batch.Format != "sqlite" && batch.Format != "postgresql" {
 		return bad("format %q is not known: it is quorate, sqlite or postgresql", batch.Format)
 	}
+	batch.Database, batch.SearchPath = query.Get("database"), query.Get("search_path")
 	var err error
 	if batch.Position, err = strconv.ParseInt(query.Get("position"), 10, 64); err != nil || batch.Position < 0 {
 		return bad("position %q is not an offset in the file", query.Get("position"))

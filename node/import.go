@@ -2,6 +2,7 @@ package node
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -102,7 +103,7 @@ func (n *Node) importBatch(ctx context.Context, batch *admin.ImportBatch, statem
 	blockRows, split := importBlockRows, 0
 	for {
 		p := importPlanner{schema: n.Schema(), format: sqldump.Format(batch.Format), blockRows: blockRows, split: split}
-		if err := p.planProgress(batch); err != nil {
+		if err := cmp.Or(p.enter(batch), p.planProgress(batch)); err != nil {
 			return admin.ImportResult{}, err
 		}
 		for i := range statements {
@@ -132,7 +133,7 @@ func (n *Node) importBatch(ctx context.Context, batch *admin.ImportBatch, statem
 		case split == 0 && sqldump.SplitInsert(failing.statement(), p.format) != nil:
 			split = failing.line
 		default:
-			return admin.ImportResult{}, failing.wrap(refused)
+			return admin.ImportResult{}, failing.wrap(p.schema.Namespaces.Readable(refused, p.path))
 		}
 	}
 }
@@ -185,7 +186,7 @@ func (n *Node) FinishImport(ctx context.Context, name string) (f admin.ImportFin
 		statements := []sqlplan.Bound{{Plan: &sqlplan.Plan{Kind: sqlplan.Write, SQL: "DELETE FROM main." + sqldump.ProgressTable + " WHERE name = ?1", SchemaVersion: n.Schema().Version},
 			Args: []value.Value{value.String(name)}}}
 		if others == 0 {
-			plan, err := n.Schema().Plan("DROP TABLE "+sqldump.ProgressTable, sqlplan.Options{})
+			plan, err := planInPublic(n.Schema(), "DROP TABLE "+sqldump.ProgressTable)
 			if err != nil {
 				return f, loadError(err)
 			}

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -29,6 +30,7 @@ const (
 type importPlanner struct {
 	schema    *sqlplan.Schema
 	format    sqldump.Format
+	path      sqlplan.SearchPath
 	blockRows int
 	split     int // the line of an INSERT that is planned row by row, or 0
 
@@ -96,10 +98,27 @@ func (p *importPlanner) planVerbatim(from sourceLine, schema bool, types ...sqlp
 	return nil
 }
 
+// planInPublic plans a statement about the table of imports, whatever users have done with the schema public.
+func planInPublic(schema *sqlplan.Schema, text string) (*sqlplan.Plan, error) {
+	initial := *schema
+	initial.Namespaces = nil
+	return initial.Plan(text, sqlplan.Options{})
+}
+
+// enter sets the database and the search path with which a batch begins.
+func (p *importPlanner) enter(batch *admin.ImportBatch) error {
+	d := p.schema.Namespaces.Database(cmp.Or(batch.Database, sqlplan.FirstDatabase))
+	if d == nil {
+		return &sqldump.LineError{Line: batch.Line, Problem: fmt.Sprintf("database %q does not exist", batch.Database), Hint: "Create it first, with CREATE DATABASE."}
+	}
+	p.path = sqlplan.SearchPath{Database: d.OID}.With(cmp.Or(batch.SearchPath, sqlplan.DefaultSearchPath))
+	return nil
+}
+
 // planProgress adds the statement that stores the import's progress.
 func (p *importPlanner) planProgress(batch *admin.ImportBatch) error {
 	if p.schema.Relations[sqldump.ProgressTable] == nil {
-		plan, err := p.schema.Plan(createProgress, sqlplan.Options{})
+		plan, err := planInPublic(p.schema, createProgress)
 		if err != nil {
 			return err
 		}
@@ -134,6 +153,8 @@ func (p *importPlanner) plan(s *sqldump.Statement) error {
 		return p.planTypes(from)
 	case sqldump.Comments:
 		return p.planComments(from)
+	case sqldump.Registry:
+		return p.planRegistry(from)
 	case sqldump.Sequences:
 		return p.planSequences(from)
 	case sqldump.Sequence:
@@ -272,7 +293,7 @@ func (p *importPlanner) planTypes(from sourceLine) error {
 		row := insert.Values[i*4 : i*4+4]
 		line := from.line + insert.Lines[i]
 		change := sqlplan.TypeChange{Op: sqlplan.SetType, Relation: row[0].Text(), Column: row[1].Text()}
-		oid, ok := pgtype.ByName(row[2].Text())
+		oid, ok := p.schema.Types.StoredType(row[2].Text())
 		if !ok {
 			return &sqldump.LineError{Line: line, Problem: fmt.Sprintf("there is no type %q", row[2].Text()), Hint: "Was the dump made by a newer version of quorate?"}
 		}
@@ -309,15 +330,14 @@ func (p *importPlanner) planComments(from sourceLine) error {
 	return nil
 }
 
-// needsLevel reports whether a statement of an import is about comments or sequences, and so needs feature.ClockReset.
+// needsLevel reports whether a statement of an import may need feature.ClockReset.
 func needsLevel(s *sqldump.Statement, format sqldump.Format) bool {
 	if format != sqldump.PostgreSQL {
 		kind, _ := sqldump.Classify(s.Text)
-		return kind == sqldump.Comments || kind == sqldump.Sequences
+		return kind == sqldump.Comments || kind == sqldump.Sequences || kind == sqldump.Registry
 	}
 	scanner := sqltext.Scanner{SQL: s.Text}
-	first, second := scanner.Next(), scanner.Next()
-	return sqltext.IsOneOf(first, "COMMENT") || sqltext.IsOneOf(first, "CREATE") && sqltext.IsOneOf(second, "TABLE", "UNLOGGED", "SEQUENCE")
+	return sqltext.IsOneOf(scanner.Next(), "COMMENT", "CREATE", "ALTER", "DROP")
 }
 
 // checkType refuses to change the type of an existing column.
@@ -367,13 +387,16 @@ func (p *importPlanner) planSequence(from sourceLine) error {
 
 // planSession plans a statement like one of a client. It skips those that affect only a session.
 func (p *importPlanner) planSession(from sourceLine) error {
+	if sqldump.SetsPath(from.text) {
+		p.path = p.path.After(from.text)
+	}
 	if sqldump.SessionOnly(from.text) {
 		return nil
 	}
 	if err := sqldump.CheckCommand(from.statement()); err != nil {
 		return err
 	}
-	plan, err := p.schema.Plan(from.text, sqlplan.Options{Loading: true})
+	plan, err := p.schema.Plan(from.text, sqlplan.Options{Loading: true, Path: p.path})
 	var refused *errcode.Error
 	if errors.As(err, &refused) {
 		at := from.statement().At(refused.Position)

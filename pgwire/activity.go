@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/value"
+	"github.com/quorate/quorate/sqlplan/pgfunc"
 	"github.com/quorate/quorate/sqlplan/pgtype"
 )
 
@@ -75,12 +76,7 @@ func (s *Server) activities() value.Value {
 			waits[l.PID] = l.Type
 		}
 	}
-	s.mu.Lock()
-	sessions := make([]*session, 0, len(s.sessions))
-	for _, session := range s.sessions {
-		sessions = append(sessions, session)
-	}
-	s.mu.Unlock()
+	sessions := s.allSessions()
 	slices.SortFunc(sessions, func(a, b *session) int { return cmp.Compare(a.pid, b.pid) })
 	rows := make([][]any, len(sessions))
 	for i, session := range sessions {
@@ -109,13 +105,16 @@ func (s *session) activityRow(waits string) []any {
 	} else if waits != "" {
 		waitType, waitEvent = "Lock", waits
 	}
-	var address any
+	var address, database any
+	if d := s.database(); d != nil {
+		database = d.Name
+	}
 	port := "-1"
 	if host, number, err := net.SplitHostPort(remote(s.conn)); err == nil {
 		address, port = host, number
 	}
 	return []any{strconv.Itoa(int(s.pid)), s.user, a.application, address, port, moment(a.began), moment(a.transaction),
-		moment(a.query), moment(a.changed), waitType, waitEvent, state, a.text}
+		moment(a.query), moment(a.changed), waitType, waitEvent, state, a.text, number(s.databaseOID), database}
 }
 
 // moment returns a time as text, or nil for the zero time.
@@ -133,7 +132,11 @@ func (s *Server) lockStates() value.Value {
 		var relation, class, object, subclass any
 		switch l.Type {
 		case "advisory":
-			class, object, subclass = number(l.High), number(l.Low), number(l.Subclass)
+			key := pgfunc.AdvisoryKey{High: l.High, Low: l.Low}
+			if holder := s.session(int64(l.PID)); holder != nil {
+				key = holder.inDatabase(key)
+			}
+			class, object, subclass = number(key.High), number(key.Low), number(l.Subclass)
 		case "relation", "tuple":
 			relation = number(l.Relation)
 		}

@@ -72,7 +72,7 @@ func (s *session) lockAdvisory(ctx context.Context, name advisoryName, wait bool
 		ctx, cancel = context.WithTimeoutCause(ctx, timeout, errLockTimeout)
 		defer cancel()
 	}
-	number, err := s.server.Backend.LockAdvisory(ctx, name.key, name.shared, wait)
+	number, err := s.server.Backend.LockAdvisory(ctx, s.inDatabase(name.key), name.shared, wait)
 	if err != nil && errors.Is(context.Cause(ctx), errLockTimeout) {
 		err = errLockTimeout
 	}

@@ -43,7 +43,7 @@ func (s *Server) Notify(list []Notification) {
 		if len(listening) == 0 {
 			continue
 		}
-		message := notificationMessage{n.Channel, appendMessage(nil, &pgproto3.NotificationResponse{PID: n.PID, Channel: n.Channel, Payload: n.Payload})}
+		message := notificationMessage{n.Channel, appendMessage(nil, &pgproto3.NotificationResponse{PID: n.PID, Channel: sqlplan.BareName(n.Channel), Payload: n.Payload})}
 		for session := range listening {
 			session.notify(message)
 		}
@@ -234,7 +234,7 @@ func (s *session) unlistenAll() {
 func (x *listening) value() value.Value {
 	list := []value.Value{}
 	for _, channel := range slices.Sorted(maps.Keys(x.channels)) {
-		list = append(list, value.String(channel))
+		list = append(list, value.String(sqlplan.BareName(channel)))
 	}
 	return pgtype.StoredArray(list)
 }

@@ -18,12 +18,13 @@ import (
 
 // session is the session of a client. Only its own goroutine uses the fields that mu does not guard.
 type session struct {
-	server *Server
-	conn   net.Conn
-	pid    uint32
-	secret []byte // for CancelRequest
-	user   string
-	logger zerolog.Logger
+	server      *Server
+	conn        net.Conn
+	pid         uint32
+	secret      []byte // for CancelRequest
+	user        string
+	databaseOID uint32
+	logger      zerolog.Logger
 
 	in    frameReader
 	out   []byte     // not yet sent
@@ -75,15 +76,16 @@ func (e *connectionError) Unwrap() error { return e.err }
 
 func newSession(server *Server, conn net.Conn, user string, minor uint16, settings *settings) *session {
 	s := &session{
-		server:     server,
-		conn:       conn,
-		secret:     newSecret(minor),
-		user:       user,
-		settings:   settings,
-		env:        settings.environment(),
-		statusSent: map[string]string{},
-		statements: map[string]*prepared{},
-		portals:    map[string]*portal{},
+		server:      server,
+		conn:        conn,
+		secret:      newSecret(minor),
+		user:        user,
+		databaseOID: settings.path.Database,
+		settings:    settings,
+		env:         settings.environment(),
+		statusSent:  map[string]string{},
+		statements:  map[string]*prepared{},
+		portals:     map[string]*portal{},
 	}
 	s.newBase()
 	s.activity = activity{began: time.Now(), changed: time.Now(), application: s.env.applicationName}

@@ -26,6 +26,11 @@ func (s *session) runPortal(p *portal, maxRows uint32, several bool) error {
 	if err := s.checkFailed(p.plan); err != nil {
 		return err
 	}
+	if p.plan.DatabaseChange != nil {
+		if err := s.checkDatabaseChange(p.plan, several); err != nil {
+			return err
+		}
+	}
 	if isQueued(p.plan.Kind) {
 		if p.plan.Copy != nil {
 			maxRows = 0 // it cannot be suspended

@@ -26,7 +26,7 @@ func ask(f *FSM, sql string) ([]string, error) {
 	b := sqlplan.Bound{Plan: p}
 	for _, v := range p.Session {
 		b.Args = append(b.Args, map[sqlplan.SessionValue]value.Value{sqlplan.CurrentUser: value.String("alice"),
-			sqlplan.TimeZone: value.String("UTC"), sqlplan.PublicVisible: value.Bool(true), sqlplan.Settings: value.String(`[["jit","off","","1"]]`)}[v])
+			sqlplan.TimeZone: value.String("UTC"), sqlplan.Settings: value.String(`[["jit","off","","1"]]`)}[v])
 	}
 	view, err := f.ReadView(context.Background(), p.SchemaVersion, false)
 	if err != nil {

@@ -235,11 +235,16 @@ func (r *resolver) dropSchema(n *Namespace, add func(*Plan)) (dropped []string) 
 	return dropped
 }
 
+// importProgress is the table of running imports, whose scripts may drop the schema public.
+const importProgress = "quorate_imports"
+
 func (r *resolver) dropContents(n *Namespace, add func(*Plan)) (dropped []string) {
 	whole := r.schema
 	for _, kind := range []RelationKind{View, VirtualTable, Table, SequenceRelation} {
 		d := &drop{kind: kindWord(kind), cascade: true}
-		for _, rel := range r.schema.where(func(rel *Relation) bool { return rel.Kind == kind && n.has(rel.Name) && !whole.Hidden(rel) }) {
+		for _, rel := range r.schema.where(func(rel *Relation) bool {
+			return rel.Kind == kind && n.has(rel.Name) && !whole.Hidden(rel) && rel.Name != importProgress
+		}) {
 			d.names, dropped = append(d.names, &tableRef{name: rel.Name}), append(dropped, strings.ToLower(d.kind)+" "+rel.Name)
 		}
 		if d.names != nil && r.err == nil {

@@ -49,8 +49,24 @@ func (p *parser) listen() statement {
 	} else {
 		p.expect("listen")
 	}
-	s.setting.Name = p.name()
+	s.setting.Name = p.path.channelPrefix() + p.name()
 	return s
+}
+
+// channelPrefix returns what keeps the channels of the database apart from those of others.
+func (p *path) channelPrefix() string {
+	if p == nil || p.database == FirstDatabaseOID {
+		return ""
+	}
+	return p.all.ByOID(p.database).Stored("")
+}
+
+// channel returns the name of a channel with its prefix.
+func (r *resolver) channel(name expr) expr {
+	if prefix := r.schema.path.channelPrefix(); prefix != "" {
+		return &binary{node: *name.base(), op: "||", l: text(name.base().pos, prefix), r: name}
+	}
+	return name
 }
 
 // notifier returns the process id of the session, for its notifications. In definitions it is not known.

@@ -495,6 +495,7 @@ func (r *resolver) applyFunction(x *call, f *pgfunc.Function, sc *scope) expr {
 		x.args = append(x.args, r.session(x.pos, TimeZone))
 	}
 	if f.Notifier {
+		x.args[0] = r.channel(x.args[0])
 		x.args = append(x.args, r.notifier(x.pos))
 	}
 	r.volatile = r.volatile || f.Volatile

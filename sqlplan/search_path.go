@@ -28,6 +28,28 @@ func (p SearchPath) With(setting string) SearchPath {
 	return p
 }
 
+// After returns the path after a statement of a script, which may set it by SET, RESET or set_config() with constants.
+func (p SearchPath) After(text string) SearchPath {
+	switch x := newParser(text).statement().(type) {
+	case *sessionStatement:
+		if s := x.setting; x.kind == Set && s.Default && (s.Name == "search_path" || s.Name == "all") {
+			return p.With(DefaultSearchPath)
+		} else if x.kind == Set && s.Name == "search_path" {
+			return p.With(s.Value)
+		}
+	case *selectStatement:
+		for _, item := range cmp.Or(x.query.core, &selectCore{}).items {
+			if c, ok := item.x.(*call); ok && c.name == "set_config" && len(c.args) == 3 {
+				name, _ := c.args[0].(*constant)
+				if to, ok := c.args[1].(*constant); ok && name != nil && name.val.Text() == "search_path" {
+					p = p.With(to.val.Text())
+				}
+			}
+		}
+	}
+	return p
+}
+
 // Setting returns the value of the setting search_path.
 func (p SearchPath) Setting() string {
 	if p.changed {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -17,6 +18,7 @@ import (
 	"github.com/quorate/quorate/admin"
 	"github.com/quorate/quorate/internal/config"
 	"github.com/quorate/quorate/snapshot/sqldump"
+	"github.com/quorate/quorate/sqlplan"
 )
 
 const (
@@ -32,6 +34,7 @@ type importing struct {
 	o         requestCommand
 	format    string
 	name      string
+	database  string
 	batch     config.Size
 	fromStart bool
 }
@@ -63,6 +66,7 @@ cluster: the same command continues there. Foreign keys are checked at the end.`
 	flags.Lookup("timeout").Usage = "how long to retry when no member can take a batch"
 	flags.StringVar(&i.format, "format", "auto", "`FORMAT` of the SQL: quorate, sqlite, postgresql, or auto: by how the file begins")
 	flags.StringVar(&i.name, "name", "", "`NAME` under which the cluster stores the progress (default the file's name)")
+	flags.StringVar(&i.database, "database", "", "`NAME` of the database for a script in PostgreSQL's SQL (default quorate)")
 	flags.Var(&sizeFlag{&i.batch}, "batch-size", "how much SQL goes into one batch")
 	flags.BoolVar(&i.fromStart, "from-start", false, "forget the progress of an unfinished import of this name")
 	return cmd
@@ -150,6 +154,9 @@ type loading struct {
 
 func (l *loading) run(cmd *cobra.Command, f *importFile) (err error) {
 	ctx := cmd.Context()
+	if l.database != "" && f.text.Format != sqldump.PostgreSQL {
+		return usage(fmt.Errorf("--database is only for PostgreSQL's SQL, which %s is not", f.name), "A dump of Quorate has all databases. Files of SQLite go into the database quorate.")
+	}
 	if l.fromStart {
 		if _, err := l.client.finish(ctx); err != nil {
 			return err
@@ -188,6 +195,7 @@ func (l *loading) statements(cmd *cobra.Command) error {
 	ctx := cmd.Context()
 	reader := sqldump.NewReader(io.TeeReader(l.source, &l.pending), l.source.format, 0, 1)
 	l.at.Line = 1
+	var path sqlplan.SearchPath
 	for {
 		s, err := reader.Next()
 		if errors.Is(err, io.EOF) {
@@ -205,6 +213,14 @@ func (l *loading) statements(cmd *cobra.Command) error {
 			if err := l.send(ctx); err != nil {
 				return err
 			}
+		}
+		if l.batch.statements == 0 {
+			if l.batch.path = ""; path.Setting() != sqlplan.DefaultSearchPath {
+				l.batch.path = cmp.Or(path.Setting(), `""`)
+			}
+		}
+		if format == sqldump.PostgreSQL && sqldump.SetsPath(text) {
+			path = path.After(text)
 		}
 		l.advance(s.End)
 		if revised {
@@ -267,7 +283,7 @@ func (l *loading) send(ctx context.Context) error {
 	}
 	l.at.SHA256 = l.hash()
 	result, answered, err := l.client.send(ctx, &admin.ImportBatch{Position: l.found.Position, Line: l.batch.first, Format: string(l.batch.format),
-		Text: l.batch.text.Bytes(), Reached: l.at})
+		Text: l.batch.text.Bytes(), Reached: l.at, Database: l.database, SearchPath: l.batch.path})
 	if err != nil {
 		return l.source.explain(err)
 	}
@@ -287,8 +303,9 @@ func (l *loading) send(ctx context.Context) error {
 type importBatch struct {
 	text       bytes.Buffer
 	format     sqldump.Format
-	first      int // first line
-	line       int // last line
+	path       string // the search path of the first statement, "" for the default
+	first      int    // first line
+	line       int    // last line
 	statements int
 }
 

@@ -53,6 +53,11 @@ func (c *importClient) send(ctx context.Context, b *admin.ImportBatch) (r admin.
 		panic(err) // numbers and a text always marshal
 	}
 	query := url.Values{"format": {b.Format}, "position": {strconv.FormatInt(b.Position, 10)}, "line": {strconv.Itoa(b.Line)}, "reached": {string(reached)}}
+	for name, given := range map[string]string{"database": b.Database, "search_path": b.SearchPath} {
+		if given != "" {
+			query.Set(name, given)
+		}
+	}
 	err = c.insist(ctx, func(endpoint string) error {
 		err := c.exchange(ctx, http.MethodPost, endpoint, c.path()+"?"+query.Encode(), b.Text, &r)
 		answered = err == nil

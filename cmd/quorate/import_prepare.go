@@ -84,13 +84,18 @@ func (f *importFile) preparePostgreSQL(ctx context.Context) (*importSource, erro
 func checkDefinitions(name string, definitions []sqldump.Statement) error {
 	var findings []string
 	schema := &sqlplan.Schema{Level: feature.Newest, Relations: make(map[string]*sqlplan.Relation)}
+	var path sqlplan.SearchPath
 	for _, s := range definitions {
-		plan, err := schema.Plan(s.Text, sqlplan.Options{Loading: true})
+		if sqldump.SetsPath(s.Text) {
+			path = path.After(s.Text)
+			continue
+		}
+		plan, err := schema.Plan(s.Text, sqlplan.Options{Loading: true, Path: path})
 		var refused *errcode.Error
 		switch {
 		case err == nil:
 			schema = schema.After(plan)
-		case errors.As(err, &refused) && (refused.Code == errcode.FeatureNotSupported || refused.Code == errcode.SyntaxError || refused.Code == errcode.InvalidSchemaName ||
+		case errors.As(err, &refused) && (refused.Code == errcode.FeatureNotSupported || refused.Code == errcode.SyntaxError ||
 			refused.Code == errcode.UndefinedObject && strings.HasPrefix(refused.Message, "type ")):
 			at := s.At(refused.Position)
 			findings = append(findings, fmt.Sprintf("line %d: %s, in: %s", at.Line, refused.Message, sqldump.Abbreviate(at.Text)))

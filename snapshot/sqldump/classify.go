@@ -16,6 +16,7 @@ const (
 	Types                 // inserts into typesTable
 	Comments              // inserts into commentsTable
 	Sequences             // inserts into sequencesTable
+	Registry              // inserts into a registry
 	Sequence              // inserts into sqlite_sequence
 	Analyze               // ANALYZE, which needs a command of its own
 	Skip                  // not needed in a cluster
@@ -66,7 +67,7 @@ func classifyCreate(s *sqltext.Scanner) (Kind, *LineError) {
 		token = s.Next()
 	}
 	switch name := strings.ToLower(sqltext.NameOf(token)); {
-	case name == typesTable, name == commentsTable, name == sequencesTable, name == definitionsTable, name == "sqlite_sequence", strings.HasPrefix(name, "sqlite_stat"):
+	case isRegistry(name), name == typesTable, name == commentsTable, name == sequencesTable, name == definitionsTable, name == "sqlite_sequence", strings.HasPrefix(name, "sqlite_stat"):
 		return Skip, nil // the cluster creates them itself
 	}
 	return Define, nil
@@ -85,6 +86,8 @@ func classifyChange(first string, s *sqltext.Scanner) (Kind, *LineError) {
 	switch {
 	case table == typesTable && first == "INSERT":
 		return Types, nil
+	case isRegistry(table) && first == "INSERT":
+		return Registry, nil
 	case table == commentsTable && first == "INSERT":
 		return Comments, nil
 	case table == sequencesTable && first == "INSERT":
@@ -141,6 +144,16 @@ func SessionOnly(text string) bool {
 		return false
 	}
 	return sqltext.IsOneOf(first, "SELECT", "VALUES", "TABLE", "SET", "RESET", "SHOW")
+}
+
+// SetsPath reports whether a statement of PostgreSQL's SQL may change the search path.
+func SetsPath(text string) bool {
+	s := sqltext.Scanner{SQL: text}
+	if !sqltext.IsOneOf(s.Next(), "SET", "RESET", "SELECT") {
+		return false
+	}
+	t := postgresTokens(text)
+	return hasWords(t, "search_path") || hasWords(t, "SET", "SCHEMA") || hasWords(t, "RESET", "ALL")
 }
 
 // Abbreviate returns the beginning of a statement in one line.

@@ -24,6 +24,7 @@
 //	BEGIN;                                        for sqlite3: all or nothing
 //	CREATE TABLE "_quorate_definitions" …         see below
 //	CREATE TABLE "_quorate_types" …               the columns' PostgreSQL types
+//	CREATE TABLE "_quorate_namespaces" …; INSERT  databases, schemas and types of users (registries.go)
 //	CREATE TABLE … ; INSERT INTO "_quorate_types" …   each table, and its types
 //	INSERT INTO sqlite_sequence …                 the last numbers of AUTOINCREMENT
 //	CREATE TABLE "_quorate_sequences" …; INSERT … sequences, if there are any

@@ -19,7 +19,9 @@ type draft struct {
 
 // relationName reads [schema.]name, and returns the index of the token after it.
 func relationName(t []sqltext.Token, at int) (name string, end int) {
+	schema := ""
 	if at+2 < len(t) && t[at+1].Text == "." {
+		schema = t[at].Name() + "."
 		at += 2
 	}
 	if at >= len(t) {
@@ -29,7 +31,7 @@ func relationName(t []sqltext.Token, at int) (name string, end int) {
 	if t[at].Text[0] != '"' {
 		name = strings.ToLower(name)
 	}
-	return name, at + 1
+	return schema + name, at + 1
 }
 
 // readTable begins a draft with CREATE TABLE name (….
@@ -93,10 +95,8 @@ func (o *Outline) readAlter(s Statement) {
 			reason = noStorage
 		case d == nil:
 			return
-		case word(0, "ADD") && word(1, "CONSTRAINT", "PRIMARY", "UNIQUE", "FOREIGN", "CHECK") && !hasWords(action, "USING", "INDEX"):
-			if hasWords(action, "NOT", "VALID") {
-				action = action[:len(action)-2]
-			}
+		case word(0, "ADD") && word(1, "CONSTRAINT", "PRIMARY", "UNIQUE", "FOREIGN", "CHECK") && !hasWords(action, "USING", "INDEX") &&
+			!hasWords(action, "NOT", "VALID"):
 			constraint := text(1)
 			changes = append(changes, func() { d.added = append(d.added, constraint) })
 		case word(0, "ALTER") && word(column+1, "SET") && word(column+2, "DEFAULT", "NOT"):
@@ -106,6 +106,7 @@ func (o *Outline) readAlter(s Statement) {
 			more := text(column + 2)
 			changes = append(changes, func() { d.add(strings.ToLower(action[column].Name()), more) })
 		default:
+			delete(o.tables, strings.ToLower(name)) // later changes may need this one
 			return
 		}
 	}

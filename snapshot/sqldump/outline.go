@@ -67,7 +67,7 @@ func (o *Outline) Revise(s Statement) (text string, format Format, revised bool)
 	return s.Text, PostgreSQL, false
 }
 
-// Definitions returns the DDL statements to execute.
+// Definitions returns the DDL statements to execute, and those that set their search path.
 func (o *Outline) Definitions() []Statement {
 	var all []Statement
 	for _, s := range o.defining {
@@ -112,8 +112,8 @@ func (o *Outline) skip(s Statement, reason string) {
 
 const (
 	noRoles     = "owners, roles and privileges are not imported: a cluster has none"
-	noDatabases = "everything is imported into the cluster's only database"
-	noComments  = "comments are imported only for tables, views, indexes, sequences, columns, constraints, triggers and schemas"
+	noDatabases = "databases are not created: everything is imported into one, which --database chooses"
+	noComments  = "comments are imported only for schemas and what they contain"
 	noExtension = "extensions are not imported"
 	noEscapes   = "backslashes in strings are ordinary characters, although the file sets standard_conforming_strings to off"
 	noObjects   = "large objects are not imported"
@@ -130,7 +130,10 @@ func (o *Outline) read(s Statement) error {
 	if o.other != nil && (word(0, "INSERT") || word(0, "CREATE") && !word(1, "DATABASE")) {
 		return &LineError{o.other.Line, "the file continues with another database: " + Abbreviate(o.other.Text), "Import each database separately: pg_dump DATABASE | quorate import -"}
 	}
-	if word(0, "CREATE", "ALTER", "DROP") {
+	if SetsPath(s.Text) || word(0, "CREATE", "ALTER", "DROP") && word(1, "SCHEMA") {
+		clear(o.tables) // names may mean other tables from here on
+	}
+	if word(0, "CREATE", "ALTER", "DROP") || SetsPath(s.Text) {
 		o.defining = append(o.defining, s)
 	}
 	switch {
@@ -147,13 +150,13 @@ func (o *Outline) read(s Statement) error {
 		word(0, "ALTER") && (word(1, "DEFAULT") || hasWords(t, "OWNER", "TO")):
 		o.skip(s, noRoles)
 	case word(0, "COMMENT"):
-		if !word(2, "TABLE", "VIEW", "INDEX", "SEQUENCE", "COLUMN", "CONSTRAINT", "TRIGGER", "SCHEMA") {
+		if !word(2, "TABLE", "VIEW", "INDEX", "SEQUENCE", "COLUMN", "CONSTRAINT", "TRIGGER", "SCHEMA", "TYPE", "DOMAIN", "MATERIALIZED", "FUNCTION", "PROCEDURE") {
 			o.skip(s, noComments)
 		}
 	case word(0, "CREATE", "DROP") && word(1, "EXTENSION"):
 		o.skip(s, noExtension)
-	case word(0, "CREATE") && word(1, "SCHEMA") && (word(2, "public") || word(5, "public")):
-		o.replace(s.End, "", "")
+	case word(0, "CREATE") && word(1, "SCHEMA") && word(2, "public"):
+		o.replace(s.End, "CREATE SCHEMA IF NOT EXISTS public", PostgreSQL)
 	case word(0, "SET") && (word(1, "datestyle", "timezone") || word(1, "TIME")) && !hasWords(t, "UTC") && !hasWords(t, "ISO"):
 		o.skip(s, noSession)
 	case word(0, "SET") && word(1, "standard_conforming_strings") && hasWords(t, "off"):

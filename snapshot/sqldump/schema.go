@@ -58,6 +58,7 @@ type schema struct {
 	// sequences are rows of sequencesTable as literals, with sequenceColumns.
 	sequences     []string
 	sequenceNames []string
+	registries    []string // their statements
 	analyzed      bool
 	leftOut       []string // what cannot be dumped, and why
 	restored      bool     // sqlite3 has made the database from a dump
@@ -115,6 +116,9 @@ func readSchema(src Source) (*schema, error) {
 	s.sortRest()
 	s.addMissing(missing)
 	if err := s.translate(src); err != nil {
+		return nil, err
+	}
+	if err := s.readRegistries(src, is); err != nil {
 		return nil, err
 	}
 	if is[typesTable] {

@@ -16,7 +16,7 @@ const (
 	//
 	//	1  the same definitions for import and sqlite3
 	//	2  with definitionsTable
-	//	3  with commentsTable or sequencesTable. Other dumps stay in format 2, which earlier versions read.
+	//	3  with commentsTable, sequencesTable or registries. Other dumps stay in format 2, which earlier versions read.
 	header       = "-- Quorate SQL dump, format "
 	format       = "2"
 	newestFormat = "3"
@@ -78,7 +78,7 @@ type dumper struct {
 
 func (d *dumper) write(s *schema) error {
 	d.summary.Tables, d.summary.LeftOut = len(s.tables), s.leftOut
-	if len(s.comments) > 0 || len(s.sequences) > 0 {
+	if len(s.comments) > 0 || len(s.sequences) > 0 || len(s.registries) > 0 {
 		d.line(header + newestFormat)
 	} else {
 		d.line(header + format)
@@ -99,6 +99,9 @@ func (d *dumper) write(s *schema) error {
 	}
 	if len(s.types) > 0 {
 		d.line(`CREATE TABLE "_quorate_types" (relation TEXT NOT NULL COLLATE NOCASE, "column" TEXT NOT NULL COLLATE NOCASE, type TEXT NOT NULL, modifier INTEGER NOT NULL, PRIMARY KEY (relation, "column")) STRICT, WITHOUT ROWID;`)
+	}
+	for _, statement := range s.registries {
+		d.line(statement)
 	}
 	for i, t := range s.tables {
 		d.define(s, t.object, i)

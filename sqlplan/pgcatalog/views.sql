@@ -68,7 +68,7 @@ SELECT * FROM pg_catalog.pg_stat_all_indexes WHERE schemaname IN ('pg_catalog', 
 -- The sessions of this node.
 
 CREATE VIEW pg_catalog.pg_stat_activity AS
-SELECT 5, current_database(), a.pid::int4, NULL, 10, a.usename, a.application_name, a.client_addr, NULL, a.client_port, a.backend_start, a.xact_start,
+SELECT a.datid::oid, a.datname, a.pid::int4, NULL, 10, a.usename, a.application_name, a.client_addr, NULL, a.client_port, a.backend_start, a.xact_start,
   a.query_start, a.state_change, a.wait_event_type, a.wait_event, a.state, NULL, NULL, NULL, a.query, 'client backend'
 FROM quorate_activity() a;
 

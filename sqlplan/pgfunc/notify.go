@@ -34,10 +34,10 @@ func notify(ctx Context, args []value.Value) (value.Value, error) {
 	if !args[1].IsNull() {
 		payload = args[1].Text()
 	}
-	switch {
-	case channel == "":
+	switch _, name := SplitStored(channel); {
+	case name == "":
 		return fail(errcode.InvalidParameterValue, "channel name cannot be empty")
-	case len(channel) > maxChannelBytes:
+	case len(name) > maxChannelBytes:
 		return fail(errcode.InvalidParameterValue, "channel name too long")
 	case len(payload) > maxPayloadBytes:
 		return fail(errcode.InvalidParameterValue, "payload string too long")
