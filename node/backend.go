@@ -136,6 +136,9 @@ func (n *Node) execute(ctx context.Context, kind sqlfsm.Kind, statements []sqlpl
 	if err := n.service.refusal(false); err != nil {
 		return nil, err
 	}
+	if slices.ContainsFunc(statements, func(b sqlplan.Bound) bool { return b.Plan.NeedsTransaction() }) {
+		return n.executeLocked(ctx, statements, math.MaxInt)
+	}
 	if err := n.refuseScanOrder(ctx, statements); err != nil {
 		return nil, err
 	}
@@ -149,6 +152,11 @@ func (n *Node) execute(ctx context.Context, kind sqlfsm.Kind, statements []sqlpl
 	}
 	if quick && hasCode(err, errcode.UniqueViolation) && n.deferrable(err) {
 		return n.executeLocked(ctx, statements, math.MaxInt) // the log checks such a key at each row, and not after the statement
+	}
+	if quick && hasCode(err, errcode.UniqueViolation) && len(results) < len(statements) && statements[len(results)].Plan.Reordered != nil {
+		if results, err := n.executeLocked(ctx, statements, math.MaxInt); !hasCode(err, errcode.ProgramLimitExceeded, errcode.FeatureNotSupported) {
+			return results, err
+		}
 	}
 	if quick && hasCode(err, errcode.ForeignKeyViolation) {
 		err = n.explainForeignKey(ctx, statements, err)

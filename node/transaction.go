@@ -132,6 +132,9 @@ func (t *transaction) Execute(b sqlplan.Bound) (value.Result, error) {
 	if b.Plan.Schema {
 		return t.define(b)
 	}
+	if b.Plan.Explain != nil {
+		return t.explain(b)
+	}
 	if b.Plan.Parts == nil {
 		return t.executePart(b)
 	}
@@ -156,7 +159,7 @@ func (t *transaction) executePart(b sqlplan.Bound) (value.Result, error) {
 	plan, args := *b.Plan, slices.Clone(b.Args)
 	for _, x := range b.Plan.Picks {
 		plan.Locking = x
-		result, err := t.execute(sqlplan.Bound{Plan: &plan, Args: b.Args, Session: b.Session})
+		result, err := t.execute(sqlplan.Bound{Plan: &plan, Args: args, Session: b.Session})
 		if err != nil {
 			return result, err
 		}

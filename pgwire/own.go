@@ -27,7 +27,7 @@ func (s *session) needsOwn(last bool) bool {
 		if s.needsTemporary(plan) {
 			return true
 		}
-		local, locks = local || plan.Local, locks || plan.Locking != nil || plan.Picks != nil
+		local, locks = local || plan.Local, locks || plan.NeedsExecute()
 		identified = identified || slices.Contains(plan.Session, sqlplan.TransactionID)
 	}
 	supported := s.server.Backend.Schema().Level >= feature.ClockReset
@@ -98,7 +98,7 @@ func (s *session) startOwn(p *portal) error {
 	if err := s.bufferOpen(); err != nil {
 		return err
 	}
-	writes := p.plan.Kind == sqlplan.Write || p.plan.Locking != nil || p.plan.Picks != nil
+	writes := p.plan.Kind == sqlplan.Write || p.plan.NeedsExecute()
 	if !p.plan.OneRow && (writes || p.consistency() != Stale) {
 		if err := s.own.Refresh(); err != nil {
 			return err

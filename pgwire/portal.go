@@ -205,6 +205,7 @@ func (s *session) planText(text string, types []uint32) (string, *sqlplan.Plan, 
 		}
 	}
 	if text, err = sqlplan.WithArguments(st.text, st.types, x.Args, s.server.MaxMessageBytes); err == nil {
+		text = x.Before + strings.TrimRight(text, "; \t\r\n") + x.After
 		plan, schema, err = s.planStatement(text, nil)
 	}
 	return text, plan, schema, movePosition(err, -1)

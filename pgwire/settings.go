@@ -2,6 +2,7 @@ package pgwire
 
 import (
 	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -29,7 +30,11 @@ var reported = []string{
 }
 
 // settingTable has all settings, in the order of SHOW ALL. Method session.setting computes the values of some.
-var settingTable = []setting{
+var settingTable = slices.SortedFunc(slices.Values(slices.Concat(sessionSettings, plannerSettings())), func(a, b setting) int {
+	return strings.Compare(strings.ToLower(a.name), strings.ToLower(b.name))
+})
+
+var sessionSettings = []setting{
 	{"application_name", "", anyName, "Sets the application name to be reported in statistics and logs."},
 	{"backslash_quote", "safe_encoding", oneOf("safe_encoding", "on", "off"), `Sets whether "\'" is allowed in string literals.`},
 	{"bytea_output", "hex", oneOf("hex", "escape"), "Sets the output format for bytea."},

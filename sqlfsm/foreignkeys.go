@@ -14,12 +14,6 @@ import (
 // SQLite only says that some foreign key is violated. PostgreSQL names it, with the value. A transaction finds it out on its
 // copy of the database, which holds up nobody.
 
-// keyChange is a changed row, by column. old is nil if it is new, and new if it is gone.
-type keyChange struct {
-	table    string
-	old, new []value.Value
-}
-
 // ExplainForeignKey returns the error of a statement that has failed because of a foreign key, with the key's name. It
 // executes the statement again and undoes it.
 func (t *Transaction) ExplainForeignKey(b sqlplan.Bound, failure error) error {
@@ -32,11 +26,7 @@ func (t *Transaction) ExplainForeignKey(b sqlplan.Bound, failure error) error {
 	t.w.explaining = false
 	t.reader.mu.Lock()
 	defer t.reader.mu.Unlock()
-	var changes []keyChange
-	for i := range t.w.events {
-		changes = append(changes, keyChange{t.w.events[i].table, t.w.events[i].old, t.w.events[i].new})
-	}
-	found := t.violatedKey(changes, err != nil)
+	found := t.violatedKey(t.w.events, err != nil)
 	if err == nil {
 		t.undo()
 	}
@@ -48,7 +38,7 @@ func (t *Transaction) ExplainForeignKey(b sqlplan.Bound, failure error) error {
 
 // violatedKey finds the first foreign key that changes have violated. undone: the changes were undone, because the last of them
 // has violated a RESTRICT.
-func (t *Transaction) violatedKey(changes []keyChange, undone bool) *errcode.Error {
+func (t *Transaction) violatedKey(changes []rowEvent, undone bool) *errcode.Error {
 	schema := t.shown.schema
 	for i, c := range changes {
 		rel := schema.Relations[sqlplan.FoldName(c.table)]
@@ -67,7 +57,7 @@ func (t *Transaction) violatedKey(changes []keyChange, undone bool) *errcode.Err
 		}
 		for _, child := range schema.Referencing(rel) {
 			for _, k := range child.Constraints() {
-				if k.Kind != 'f' || !strings.EqualFold(k.Table, rel.Name) {
+				if k.Kind != 'f' || !strings.EqualFold(k.Table, rel.Name) || !undone && t.modes.deferred(child.Name, &k) {
 					continue
 				}
 				if e := t.referenced(rel, child, k, c.old, undone); e != nil {
@@ -81,7 +71,7 @@ func (t *Transaction) violatedKey(changes []keyChange, undone bool) *errcode.Err
 
 // missingParent returns the error if a row refers to one that does not exist.
 func (t *Transaction) missingParent(child *sqlplan.Relation, k sqlplan.Constraint, row []value.Value) *errcode.Error {
-	if k.Kind != 'f' {
+	if k.Kind != 'f' || t.modes.deferred(child.Name, &k) {
 		return nil
 	}
 	parent := t.shown.schema.Relations[sqlplan.FoldName(k.Table)]

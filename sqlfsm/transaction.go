@@ -274,7 +274,7 @@ func (t *Transaction) Execute(b sqlplan.Bound) (result value.Result, err error) 
 	} else {
 		w.watch()
 		w.writer.db.IgnoreForeignKeys(w.explaining)
-		err = w.runRows(&s, b.Rows, &result)
+		err = t.runPlan(b, &s, &result)
 		w.writer.db.IgnoreForeignKeys(false)
 		if refused := w.unwatch(); refused != nil {
 			err = refused

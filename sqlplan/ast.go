@@ -157,6 +157,7 @@ type (
 		star     bool // count(*)
 		distinct bool
 		order    []orderItem
+		within   bool // order is that of WITHIN GROUP
 		filter   expr
 		over     *window
 		keyword  bool // special syntax; name is that of the result column
@@ -260,6 +261,10 @@ type window struct {
 	partition []expr
 	order     []orderItem
 	frame     *frame
+
+	// Set by the resolver:
+	base     *window     // that ref names
+	sortedBy []orderItem // its own ORDER BY or that of base, without sort keys
 }
 
 type frame struct {
@@ -287,6 +292,7 @@ type query struct {
 	values        *values
 	order         []orderItem
 	limit, offset expr
+	ties          bool // FETCH … WITH TIES
 	locking       []lockingClause
 
 	cols []outColumn // set by the resolver
@@ -304,7 +310,12 @@ type selectCore struct {
 	having   expr
 	windows  []namedWindow
 
-	aggregated bool // set by the resolver: it has aggregates
+	sets         [][]int // the grouping sets, as positions in group; nil for a plain GROUP BY
+	distinctSets bool
+
+	// Set by the resolver:
+	aggregated bool          // it has aggregates
+	replaced   map[expr]expr // what is written in the place of some expressions
 }
 
 type setOperation struct {
@@ -332,23 +343,6 @@ type outColumn struct {
 	attribute int16
 }
 
-type with struct {
-	recursive bool
-	ctes      []*cte
-}
-
-type cte struct {
-	pos          int
-	name         string
-	columns      []string
-	materialized string // "", MATERIALIZED, NOT MATERIALIZED
-	query        *query
-
-	// Set by the resolver:
-	cols []rangeColumn
-	with *with // that it is in
-}
-
 type fromItem interface{ fromItem() }
 
 type (
@@ -361,6 +355,7 @@ type (
 		columns []string // in t AS a (x, y)
 		item    *rangeItem
 		cte     *cte
+		search  []expr // the arguments of a full text index that is called like a function
 	}
 	subqueryRef struct {
 		pos     int
@@ -383,8 +378,9 @@ type (
 	}
 	// setRef is json_each over arrays. Only the resolver creates it (resolve_set.go).
 	setRef struct {
-		arrays []expr
-		item   *rangeItem
+		function string // if set, SQLite's function of which arrays are the arguments
+		arrays   []expr
+		item     *rangeItem
 	}
 	join struct {
 		pos         int
@@ -393,6 +389,9 @@ type (
 		left, right fromItem
 		on          expr
 		using       []string
+		usingAlias  string
+		alias       string
+		columns     []string
 	}
 )
 
@@ -445,12 +444,13 @@ type nameAt struct {
 }
 
 type onConflict struct {
-	pos    int
-	target []indexColumn
-	where  expr // of the target
-	update []assignment
-	filter expr // WHERE of DO UPDATE
-	doing  string
+	pos        int
+	constraint nameAt
+	target     []indexColumn
+	where      expr // of the target
+	update     []assignment
+	filter     expr // WHERE of DO UPDATE
+	doing      string
 }
 
 type indexColumn struct {

@@ -3,6 +3,7 @@ package sqlplan
 import (
 	"container/list"
 	encoding "encoding/binary"
+	"slices"
 	"sync"
 )
 
@@ -74,7 +75,10 @@ func (c *Cache) Put(p *Plan, text string, o Options) {
 	for _, l := range p.Picks {
 		entry.bytes += l.bytes()
 	}
-	if entry.bytes > c.max/4 {
+	for _, step := range slices.Concat(p.Steps, p.Reordered) {
+		entry.bytes += len(step.SQL)
+	}
+	if p.Explain != nil || entry.bytes > c.max/4 {
 		return
 	}
 	c.mu.Lock()

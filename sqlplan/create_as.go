@@ -23,11 +23,20 @@ func (*createTableAs) statement() {}
 
 // createTableAs reads what follows the name and columns of CREATE TABLE AS.
 func (p *parser) createTableAs(s *createTableAs) statement {
-	again := *p
-	s.query, s.again = p.query(), again.query()
+	var executed *sessionStatement
+	if again := *p; p.is("execute") {
+		executed = p.execute()
+	} else {
+		s.query, s.again = p.query(), again.query()
+	}
+	end := p.last
 	if p.accept("with") {
 		s.noData = p.accept("no")
 		p.expect("data")
+	}
+	if executed != nil {
+		executed.prepared.After = "\n" + p.text(end)
+		return executed
 	}
 	return s
 }
@@ -42,7 +51,11 @@ func (p *parser) selectStatement(q *query) statement {
 		again := newParser(p.src)
 		again.again, again.types, again.anyType = true, p.types, p.anyType
 		again.path = p.path
-		if same, ok := again.statement().(*createTableAs); ok {
+		whole := again.statement()
+		if x, ok := whole.(*explainStatement); ok {
+			whole = x.explained
+		}
+		if same, ok := whole.(*createTableAs); ok {
 			s.again = same.query
 		}
 	}

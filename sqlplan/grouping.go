@@ -1,43 +1,129 @@
 package sqlplan
 
-import "github.com/quorate/quorate/internal/errcode"
+import (
+	"cmp"
+	"slices"
+
+	"github.com/quorate/quorate/internal/errcode"
+)
+
+// groupAndExpand completes a resolved SELECT that has aggregates, groups or set-returning functions.
+func (r *resolver) groupAndExpand(q *query, sc *scope) {
+	c := q.core
+	var sets []fromItem
+	for _, set := range sc.core.levels {
+		sets = append(sets, set)
+	}
+	grouped := c.aggregated || c.group != nil || c.sets != nil
+	if !grouped && !sc.core.windowed || sets != nil && slices.ContainsFunc(c.group, func(e expr) bool { return r.usesSets(e, sets) }) {
+		for _, set := range sc.core.levels {
+			sc.items = append(sc.items, set.item)
+		}
+		c.from, sets = append(c.from, sets...), nil
+	}
+	for _, set := range sets {
+		sc.core.grouped = append(sc.core.grouped, set.(*setRef).arrays...)
+	}
+	if grouped {
+		r.checkGrouping(q, sc)
+	}
+	if sets != nil && r.err == nil {
+		r.expandSetsLast(q, sets)
+	}
+}
+
+// aggregatingScope returns the scope of the query that computes an aggregate: the innermost one whose columns it uses (PostgreSQL
+// manual, section 4.2.7). x is not resolved yet.
+func aggregatingScope(x *call, sc *scope) *scope {
+	if sc == nil || sc.parent == nil {
+		return sc
+	}
+	var columns []*columnRef
+	for todo := children(x); len(todo) > 0; todo = append(todo[1:], children(todo[0])...) {
+		switch e := todo[0].(type) {
+		case *columnRef:
+			columns = append(columns, e)
+		case *cast:
+			todo = append(todo, e.x)
+		case nil, *constant, *binary, *unary, *logical, *isTest, *call:
+		default: // it may use columns that are not seen here
+			return sc
+		}
+	}
+	for s := sc; s != nil && s.core != nil; s = s.parent {
+		for _, item := range s.items {
+			if slices.ContainsFunc(columns, func(c *columnRef) bool {
+				return c.table == "" && item.find(c.column) != nil || sameName(cmp.Or(c.table, c.column), item.name)
+			}) {
+				return s
+			}
+		}
+	}
+	return sc
+}
+
+// findCall returns a call in a resolved expression that matches, or nil. It does not look into subqueries.
+func findCall(e expr, matches func(*call) bool) *call {
+	if x, ok := e.(*call); ok && matches(x) {
+		return x
+	}
+	for _, child := range children(e) {
+		if x := findCall(child, matches); x != nil {
+			return x
+		}
+	}
+	return nil
+}
+
+func isAggregate(x *call) bool { return x.agg }
 
 // checkGrouping enforces PostgreSQL's rule for grouped queries (PostgreSQL manual, SELECT, GROUP BY). Outside of
 // aggregates it allows only grouped expressions, and the columns of a table whose primary key is grouped. SQLite
 // would take the value of any row.
 func (r *resolver) checkGrouping(q *query, sc *scope) {
-	g := groups{r: r, sc: sc, seen: map[string]bool{}}
-	for _, e := range q.core.group {
+	c := q.core
+	g := groups{r: r, sc: sc, seen: map[string]bool{}, sets: setsOf(c)}
+	for _, e := range c.group {
 		g.seen[sqlOf(e)] = true
-	}
-	for _, item := range q.core.items {
-		g.check(item.x)
-	}
-	g.check(q.core.having)
-	for _, e := range q.core.on {
-		g.check(e)
-	}
-	for _, o := range q.order {
-		if o.ordinal == 0 {
-			g.check(o.x)
+		if x := findCall(e, isAggregate); x != nil {
+			r.fail(x.pos, errcode.GroupingError, "aggregate functions are not allowed in GROUP BY")
 		}
+		if _, ok := e.(*constant); ok { // equal constants elsewhere are not the key
+			g.keys = append(g.keys, e)
+		}
+	}
+	r.noWindowCall("GROUP BY", c.group...)
+	checked := slices.Concat(q.outputs(), sc.core.grouped, []expr{c.having})
+	for _, w := range c.windows {
+		if c.sets != nil {
+			checked = append(checked, w.def.keys()...)
+		}
+	}
+	for _, e := range checked {
+		g.check(e)
 	}
 	for _, ref := range sc.core.outer {
 		g.column(ref, "subquery uses ungrouped column \"%s\" from outer query")
 	}
+	if r.err == nil {
+		g.expand(c)
+	}
 }
 
 type groups struct {
+	sets *groupingSets
+	keys []expr // where grouped expressions are used outside of aggregates
 	r    *resolver
 	sc   *scope
 	seen map[string]bool // the grouped expressions, as SQL
 }
 
 func (g *groups) check(e expr) {
-	if e == nil || g.r.err != nil {
+	if _, isConstant := e.(*constant); isConstant || e == nil || g.r.err != nil {
 		return
 	}
 	if len(g.seen) > 0 && g.seen[sqlOf(e)] {
+		g.keys = append(g.keys, e)
 		return
 	}
 	switch x := e.(type) {
@@ -59,10 +145,15 @@ func (g *groups) column(x *columnRef, message string) {
 	for _, item := range g.sc.items {
 		mine = mine || item == x.from
 	}
-	if !mine || g.seen[sqlOf(x)] || g.keyGrouped(x.from) {
-		return
+	switch {
+	case !mine:
+	case g.seen[sqlOf(x)]:
+		g.keys = append(g.keys, x)
+	case x.col.stands != nil && x.from.relation == nil:
+		g.check(x.col.stands)
+	case !g.keyGrouped(x.from):
+		g.r.fail(x.pos, errcode.GroupingError, message, x.from.name+"."+x.col.name)
 	}
-	g.r.fail(x.pos, errcode.GroupingError, message, x.from.name+"."+x.col.name)
 }
 
 // keyGrouped reports whether the whole primary key of a table is grouped.
@@ -75,7 +166,7 @@ func (g *groups) keyGrouped(item *rangeItem) bool {
 		if c.PrimaryKey == 0 {
 			continue
 		}
-		if !g.seen[sqlOf(item.ref(&item.columns[i], 0))] {
+		if key := sqlOf(item.ref(&item.columns[i], 0)); !g.seen[key] || !g.sets.always(key) {
 			return false
 		}
 		found = true
@@ -147,10 +238,13 @@ func children(e expr) []expr {
 	case *call:
 		list := append([]expr(nil), x.args...)
 		if x.over != nil {
-			list = append(list, x.over.partition...)
-			for _, o := range x.over.order {
-				list = append(list, o.x)
-			}
+			list = append(list, x.over.keys()...)
+		}
+		for _, o := range x.order {
+			list = append(list, o.x)
+		}
+		if x.filter != nil {
+			list = append(list, x.filter)
 		}
 		return list
 	}

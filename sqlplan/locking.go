@@ -149,36 +149,37 @@ func findLocks(q *query) (*Locking, *query) {
 }
 
 // writeLocking returns l with its SQL and Bounds, or a refused Locking. found is the query that findLocks returned for q.
-func (r *resolver) writeLocking(l *Locking, found, q *query) *Locking {
+// The SQL can use the results of picks. If it needs those of other locking queries, these are returned as inner.
+func (r *resolver) writeLocking(l *Locking, found, q *query, picks []*query) (_ *Locking, inner []*query) {
 	bounded := *q
 	var outer []*cte // queries of a WITH around q, which become a part of the SQL
 	for {
-		refs := newReferences()
+		refs, all := newReferences(), slices.Clip(picks)
 		l.SQL = r.print(func(p *printer) {
-			p.refs = refs
+			p.refs, p.picks = refs, &all
 			p.query(found, false)
 		})
 		if q.limit != nil || q.offset != nil {
 			l.Bounds = r.print(func(p *printer) {
-				p.refs = refs
+				p.refs, p.picks = refs, &all
 				p.bounds(&bounded)
 			})
 		}
 		more := missing(refs.ctes)
 		outer = append(outer, more...)
 		switch {
-		case len(refs.picks) > 0:
-			return refusedLocking(q, "of a query that uses another locking query is not supported in a transaction")
 		case len(missing(refs.items)) > 0:
-			return refusedLocking(q, "of a subquery that uses columns from outside is not supported in a transaction")
+			return refusedLocking(q, "of a subquery that uses columns from outside is not supported in a transaction"), nil
 		case len(more) == 0:
-			return l
-		case r.volatile: // the statement's other parts could read another result of the WITH query
-			return refusedLocking(q, "of a query that reads a WITH query is not supported in a transaction with volatile functions")
+			return l, all[len(picks):]
+		case slices.ContainsFunc(more, func(c *cte) bool { return c.change != nil }):
+			return refusedLocking(q, "of a query that reads a data-modifying WITH query is not supported"), nil
+		case slices.ContainsFunc(more, func(c *cte) bool { return c.volatile && c.query.locking == nil }): // other parts could read another result
+			return refusedLocking(q, "of a query that reads a WITH query is not supported in a transaction with volatile functions"), nil
 		}
 		w := outer[0].with.only(outer)
 		if q.with != nil || len(w.ctes) < len(outer) {
-			return refusedLocking(q, "of a query that reads from several WITH clauses is not supported in a transaction")
+			return refusedLocking(q, "of a query that reads from several WITH clauses is not supported in a transaction"), nil
 		}
 		found.with, bounded.with = w, w
 	}

@@ -42,8 +42,14 @@ func (p *parser) call(pos int, name string) expr {
 			c.written = name
 		}
 	}
-	if p.is("within") && p.peek().is("group") {
-		p.unsupported(p.tok.pos, "WITHIN GROUP")
+	if at := p.tok.pos; p.accept2("within", "group") {
+		if c.order != nil || c.distinct {
+			p.stop(p.fail(at, errcode.SyntaxError, "cannot use DISTINCT or another ORDER BY with WITHIN GROUP"))
+		}
+		p.expectOp("(")
+		p.expect("order", "by")
+		c.within, c.order = true, p.orderItems()
+		p.expectOp(")")
 	}
 	if p.is("filter") && p.peek().isOp("(") {
 		p.advance()
@@ -162,7 +168,7 @@ func (p *parser) specialCall() expr {
 		e := &exists{node: node{pos: pos}, sub: p.query()}
 		p.expectOp(")")
 		return e
-	case "coalesce", "greatest", "least":
+	case "coalesce", "greatest", "least", "grouping":
 		p.open()
 		return make(word, p.exprList()...)
 	case "nullif":
@@ -211,7 +217,7 @@ func (p *parser) specialCall() expr {
 		if p.trigger {
 			return p.raise()
 		}
-	case "grouping", "xmlelement", "xmlforest", "json_object", "json_array":
+	case "xmlelement", "xmlforest", "json_object", "json_array":
 		p.unsupported(pos, "%s", strings.ToUpper(word))
 		return &constant{node: node{pos: pos}}
 	}

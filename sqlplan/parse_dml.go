@@ -16,17 +16,7 @@ func (p *parser) insert(w *with) *insertStatement {
 	if p.accept("as") {
 		s.target.alias = p.name()
 	}
-	if p.isOp("(") && !p.parenthesisedQuery() {
-		s.columns, s.parts = p.targets()
-	}
-	if p.is("overriding") {
-		p.advance()
-		if s.overriding = "SYSTEM"; !p.accept("system") {
-			s.overriding = "USER"
-			p.expect("user")
-		}
-		p.expect("value")
-	}
+	p.insertedColumns(s)
 	if p.accept2("default", "values") {
 		s.source = nil
 	} else {
@@ -37,6 +27,20 @@ func (p *parser) insert(w *with) *insertStatement {
 	}
 	s.returning = p.returning()
 	return s
+}
+
+// insertedColumns reads [(column, …)] [OVERRIDING … VALUE].
+func (p *parser) insertedColumns(s *insertStatement) {
+	if p.isOp("(") && !p.parenthesisedQuery() {
+		s.columns, s.parts = p.targets()
+	}
+	if p.accept("overriding") {
+		if s.overriding = "SYSTEM"; !p.accept("system") {
+			s.overriding = "USER"
+			p.expect("user")
+		}
+		p.expect("value")
+	}
 }
 
 // refuseOr refuses SQLite's OR clause. ON CONFLICT can do the same as OR IGNORE and OR REPLACE, and OR ABORT is the
@@ -58,8 +62,8 @@ func (p *parser) onConflict() *onConflict {
 		if p.accept("where") {
 			c.where = p.expr()
 		}
-	} else if p.is("on") {
-		p.unsupported(p.tok.pos, "ON CONFLICT ON CONSTRAINT").WithHint("Name the columns: ON CONFLICT (a, b).")
+	} else if p.accept2("on", "constraint") {
+		c.constraint = p.nameAt()
 	}
 	p.expect("do")
 	if p.accept("nothing") {
@@ -69,7 +73,7 @@ func (p *parser) onConflict() *onConflict {
 	pos := p.tok.pos
 	p.expect("update", "set")
 	c.doing = "UPDATE"
-	if c.target == nil && p.err == nil {
+	if c.target == nil && c.constraint.name == "" && p.err == nil {
 		p.stop(p.fail(pos, errcode.SyntaxError, "ON CONFLICT DO UPDATE requires inference specification or constraint name").
 			WithHint("For example, ON CONFLICT (column_name)."))
 	}
@@ -81,7 +85,11 @@ func (p *parser) onConflict() *onConflict {
 }
 
 func (p *parser) conflictColumn() indexColumn {
-	return indexColumn{x: p.exprAbove(precCompare)}
+	column := indexColumn{x: p.exprAbove(precCompare)}
+	if p.isName() { // an operator class, which indexes ignore too
+		p.relationName()
+	}
+	return column
 }
 
 func (p *parser) returning() []selectItem {

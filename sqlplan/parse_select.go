@@ -1,6 +1,7 @@
 package sqlplan
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/internal/errcode"
@@ -160,10 +161,14 @@ func (p *parser) fetch(q *query, pos int) {
 	if !p.accept("rows") {
 		p.expect("row")
 	}
-	if p.is("with") {
-		p.unsupported(p.tok.pos, "FETCH … WITH TIES")
+	switch q.ties = p.accept2("with", "ties"); {
+	case !q.ties:
+		p.expect("only")
+	case q.order == nil:
+		p.stop(p.fail(pos, errcode.SyntaxError, "WITH TIES cannot be specified without ORDER BY clause"))
+	case isNullConstant(q.limit):
+		p.stop(p.fail(pos, errcode.Code("2201W"), "row count cannot be null in FETCH FIRST ... WITH TIES clause"))
 	}
-	p.expect("only")
 }
 
 // setOperand reads a chain of set operations that bind tighter than above. INTERSECT binds tighter than UNION and
@@ -195,9 +200,6 @@ func (p *parser) setOperand(above int) *query {
 			p.accept("distinct")
 		}
 		s.right = p.setOperand(prec)
-		if s.all && s.op != "UNION" {
-			p.unsupported(s.pos, "%s ALL", s.op)
-		}
 		left = &query{pos: left.pos, set: s}
 	}
 	return left
@@ -257,7 +259,7 @@ func (p *parser) selectCore(pos int) *selectCore {
 	} else {
 		p.accept("all")
 	}
-	if !p.is("from") && !p.is("where") && p.tok.kind != tokEnd && !p.isOp(")") && !p.isOp(";") {
+	if !slices.ContainsFunc([]string{"from", "where", "into", "group", "having", "union", "intersect", "except", "order", "limit", "offset"}, p.is) && p.tok.kind != tokEnd && !p.isOp(")") && !p.isOp(";") {
 		c.items = p.selectItems()
 	}
 	if p.accept("into") {
@@ -277,14 +279,7 @@ func (p *parser) selectCore(pos int) *selectCore {
 		c.where = p.expr()
 	}
 	if p.accept2("group", "by") {
-		if p.is("grouping") || p.is("rollup") || p.is("cube") {
-			p.unsupported(p.tok.pos, "GROUP BY %s", strings.ToUpper(p.tok.text))
-		}
-		if p.is("distinct") {
-			p.unsupported(p.tok.pos, "GROUP BY DISTINCT")
-		}
-		p.accept("all")
-		c.group = p.exprList()
+		p.groupBy(c)
 	}
 	if p.accept("having") {
 		c.having = p.expr()
@@ -342,10 +337,14 @@ func (p *parser) selectItem() selectItem {
 func (p *parser) orderItems() []orderItem {
 	return commaList(p, func() orderItem {
 		item := orderItem{x: p.expr()}
-		if p.is("using") {
-			p.unsupported(p.tok.pos, "ORDER BY … USING")
-		}
-		if !p.accept("asc") {
+		if p.accept("using") {
+			if item.desc = p.isOp(">") || p.isOp("~>~"); p.tok.kind != tokOp {
+				p.unexpected()
+			} else if !item.desc && !p.isOp("<") && !p.isOp("~<~") {
+				p.stop(p.fail(p.tok.pos, errcode.WrongObjectType, "operator %s is not a valid ordering operator", clip(p.tok.text)))
+			}
+			p.advance()
+		} else if !p.accept("asc") {
 			item.desc = p.accept("desc")
 		}
 		switch {
@@ -393,38 +392,14 @@ func (p *parser) joins() fromItem {
 		if j.kind == "CROSS" || j.natural {
 			j.right = p.fromItem()
 		} else {
-			j.right = p.joinRight()
+			p.enter()
+			j.right = p.joins() // in a JOIN b JOIN c ON … ON …, the conditions pair up like parentheses
+			p.leave()
 			p.joinCondition(j)
 		}
 		left = j
 	}
 	return left
-}
-
-// joinRight reads the right side of a join. For a JOIN b JOIN c ON … ON … that is b JOIN c: the conditions pair up
-// like parentheses.
-func (p *parser) joinRight() fromItem {
-	p.enter()
-	defer p.leave()
-	right := p.fromItem()
-	for p.err == nil && !p.is("on") && !p.is("using") {
-		kind := "INNER"
-		pos := p.tok.pos
-		switch {
-		case p.accept("join"), p.accept2("inner", "join"):
-		case p.is("left"), p.is("right"), p.is("full"):
-			kind = strings.ToUpper(p.tok.text)
-			p.advance()
-			p.accept("outer")
-			p.expect("join")
-		default:
-			return right
-		}
-		j := &join{pos: pos, kind: kind, left: right, right: p.joinRight()}
-		p.joinCondition(j)
-		right = j
-	}
-	return right
 }
 
 func (p *parser) joinCondition(j *join) {
@@ -433,8 +408,8 @@ func (p *parser) joinCondition(j *join) {
 		j.on = p.expr()
 	case p.accept("using"):
 		j.using = plain(p.names())
-		if p.is("as") {
-			p.unsupported(p.tok.pos, "JOIN … USING (…) AS alias")
+		if p.accept("as") {
+			j.usingAlias = p.name()
 		}
 	default:
 		p.unexpected()
@@ -482,17 +457,13 @@ func (p *parser) parenthesisedFrom() fromItem {
 		s := &subqueryRef{pos: pos, sub: p.query()}
 		p.expectOp(")")
 		s.alias, s.columns = p.alias()
-		if s.alias == "" && !p.stored {
-			p.stop(p.fail(pos, errcode.SyntaxError, "subquery in FROM must have an alias").
-				WithHint("For example, FROM (SELECT ...) [AS] foo."))
-		}
 		return s
 	}
 	p.advance()
 	item := p.joins()
 	p.expectOp(")")
-	if p.is("as") || p.isName() && !p.isJoinWord() {
-		p.unsupported(p.tok.pos, "an alias for a join in parentheses")
+	if j, ok := item.(*join); ok && j.alias == "" {
+		j.alias, j.columns = p.alias()
 	}
 	return item
 }
@@ -568,37 +539,4 @@ func (p *parser) alias() (name string, columns []string) {
 		columns = plain(p.names())
 	}
 	return name, columns
-}
-
-func (p *parser) with() *with {
-	w := &with{}
-	p.expect("with")
-	w.recursive = p.accept("recursive")
-	for {
-		at := p.nameAt()
-		c := &cte{pos: at.pos, name: at.name}
-		if p.isOp("(") {
-			c.columns = plain(p.names())
-		}
-		p.expect("as")
-		switch {
-		case p.accept("materialized"):
-			c.materialized = "MATERIALIZED"
-		case p.accept2("not", "materialized"):
-			c.materialized = "NOT MATERIALIZED"
-		}
-		p.expectOp("(")
-		if p.is("insert") || p.is("update") || p.is("delete") {
-			p.unsupported(p.tok.pos, "a data-modifying statement in WITH").WithHint("Send the statements one after the other; several in one query are one transaction.")
-		}
-		c.query = p.query()
-		p.expectOp(")")
-		if p.is("search") || p.is("cycle") {
-			p.unsupported(p.tok.pos, "the %s clause", strings.ToUpper(p.tok.text))
-		}
-		w.ctes = append(w.ctes, c)
-		if !p.acceptOp(",") {
-			return w
-		}
-	}
 }

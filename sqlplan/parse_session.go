@@ -299,10 +299,8 @@ func (p *parser) discard() statement {
 var refusals = map[string]string{
 	"grant":      "",
 	"revoke":     "",
-	"explain":    "",
 	"reindex":    "",
 	"cluster":    "",
-	"merge":      "Use INSERT … ON CONFLICT.",
 	"call":       "",
 	"do":         "",
 	"load":       "",

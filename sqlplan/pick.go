@@ -11,7 +11,6 @@ import (
 
 // references are what SQL refers to.
 type references struct {
-	picks []*query // those with a locking clause; in the SQL, arguments stand for their results
 	// Whether the SQL has the item in a FROM, or the query in a WITH. If not, it only uses them.
 	items map[*rangeItem]bool
 	ctes  map[*cte]bool
@@ -21,6 +20,26 @@ type references struct {
 
 func newReferences() *references {
 	return &references{items: map[*rangeItem]bool{}, ctes: map[*cte]bool{}, columns: map[*rangeItem][]*rangeColumn{}}
+}
+
+// references returns what SQL refers to.
+func (r *resolver) references(write func(*printer)) *references {
+	refs := newReferences()
+	r.print(func(p *printer) {
+		p.refs = refs
+		write(p)
+	})
+	return refs
+}
+
+// relations returns the tables and views that the SQL has in a FROM.
+func (refs *references) relations() (list []*Relation) {
+	for item, inFrom := range refs.items {
+		if inFrom && item.relation != nil {
+			list = append(list, item.relation)
+		}
+	}
+	return list
 }
 
 // item notes that the SQL has a column of an item, or has the item in a FROM.
@@ -57,36 +76,74 @@ func missing[K comparable](used map[K]bool) []K {
 
 // pick sets Plan.Picks and PickedSQL. write writes Plan.SQL.
 func (r *resolver) pick(plan *Plan, write func(*printer)) {
-	if !r.locking || r.err != nil {
-		return
+	var picks []*query
+	if picks, plan.Picks = r.findPicks(write); picks != nil {
+		plan.PickedSQL = r.printPicked(picks, write)
 	}
-	refs := newReferences()
-	sql := r.print(func(p *printer) {
-		p.refs = refs
+}
+
+// findPicks returns the locking queries in SQL, each after those that it reads, and Plan.Picks. If that is refused, there are none.
+func (r *resolver) findPicks(write func(*printer)) (picks []*query, lockings []*Locking) {
+	if !r.locking || r.err != nil {
+		return nil, nil
+	}
+	var refused *Locking
+	var add func(list []*query, depth int)
+	add = func(list []*query, depth int) {
+		for _, q := range list {
+			for refused == nil && !slices.Contains(picks, q) {
+				l, found := findLocks(q)
+				var inner []*query
+				if found != nil {
+					l, inner = r.writeLocking(l, found, q, picks)
+				}
+				switch {
+				case r.affinity: // the columns of json_each have none
+					refused = refusedLocking(q, "in a statement that compares values without a type is not supported in a transaction")
+				case depth == maxPickDepth:
+					refused = refusedLocking(q, "in recursive or deeply nested queries is not supported in a transaction")
+				case l.Refused != "":
+					refused = l
+				case len(inner) > 0:
+					add(inner, depth+1)
+				default:
+					picks, lockings = append(picks, q), append(lockings, l)
+				}
+			}
+		}
+	}
+	var outermost []*query
+	r.print(func(p *printer) {
+		p.picks = &outermost
 		write(p)
 	})
-	for _, q := range refs.picks {
-		l, found := findLocks(q)
-		if found != nil {
-			l = r.writeLocking(l, found, q)
-		}
-		if r.affinity { // the columns of json_each have none
-			l = refusedLocking(q, "in a statement that compares values without a type is not supported in a transaction")
-		}
-		if l.Refused != "" {
-			plan.Picks, plan.PickedSQL = []*Locking{l}, ""
-			return
-		}
-		plan.Picks, plan.PickedSQL = append(plan.Picks, l), sql
+	if add(outermost, 0); refused != nil {
+		return nil, []*Locking{refused}
 	}
+	return picks, lockings
+}
+
+const maxPickDepth = 16
+
+// printPicked returns SQL in which arguments stand for the results of picks.
+func (r *resolver) printPicked(picks []*query, write func(*printer)) string {
+	return r.print(func(p *printer) {
+		p.picks = &picks
+		write(p)
+	})
+}
+
+// pickedColumn returns the SQL for a column of the rows that json_each reads from EncodePicked.
+func pickedColumn(i int) string {
+	return fmt.Sprintf("ifnull(unhex(json_extract(value, '$[%d][0]')), json_extract(value, '$[%d]'))", i, i)
 }
 
 // picked writes the result of a locking query, which is an argument made by EncodePicked.
 func (p *printer) picked(q *query, aliases bool) {
-	n := slices.Index(p.refs.picks, q)
+	n := slices.Index(*p.picks, q)
 	if n < 0 {
-		n = len(p.refs.picks)
-		p.refs.picks = append(p.refs.picks, q)
+		n = len(*p.picks)
+		*p.picks = append(*p.picks, q)
 	}
 	p.w("SELECT ")
 	if len(q.cols) == 0 {
@@ -96,7 +153,7 @@ func (p *printer) picked(q *query, aliases bool) {
 		if i > 0 {
 			p.w(", ")
 		}
-		p.w(fmt.Sprintf("ifnull(unhex(json_extract(value, '$[%d][0]')), json_extract(value, '$[%d]'))", i, i))
+		p.w(pickedColumn(i))
 		if aliases {
 			p.w(" AS ")
 			p.name(c.emit)

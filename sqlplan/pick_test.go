@@ -27,7 +27,7 @@ func (e *engine) picks(schema *Schema, d *datadriven.TestData) string {
 		}
 		var args []value.Value
 		for _, l := range plan.Picks {
-			arg, err := e.pick(plan, l, d)
+			arg, err := e.pick(plan, l, d, args)
 			if err != nil {
 				b.WriteString(engineError(err))
 				return
@@ -78,7 +78,7 @@ func (e *engine) effects(plan *Plan, d *datadriven.TestData, args ...value.Value
 }
 
 // pick executes a locking query as a transaction does that finds no locks. It returns the argument for its result.
-func (e *engine) pick(plan *Plan, l *Locking, d *datadriven.TestData) (value.Value, error) {
+func (e *engine) pick(plan *Plan, l *Locking, d *datadriven.TestData, picked []value.Value) (value.Value, error) {
 	if l.Refused != "" {
 		return value.Value{}, errors.New(l.Refused)
 	}
@@ -86,6 +86,7 @@ func (e *engine) pick(plan *Plan, l *Locking, d *datadriven.TestData) (value.Val
 	if err != nil {
 		return value.Value{}, err
 	}
+	args = append(args, picked...)
 	limit, offset := int64(math.MaxInt64), int64(0)
 	if l.Bounds != "" {
 		err = e.query(l.Bounds, args, func(row []value.Value) error {

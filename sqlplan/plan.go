@@ -96,6 +96,11 @@ type Plan struct {
 	// Write, and for a Read without Locking.
 	Picks     []*Locking
 	PickedSQL string
+	// Steps are executed in place of SQL, after the picks. Only a transaction can do that.
+	Steps []Step
+	// Reordered are steps that a transaction executes if an UPDATE meets a key that another of its rows may give up.
+	Reordered []Step
+	Explain   *Explain
 	LockTable *LockTable
 	// Copy is set for COPY. COPY TO has the plan of its query, whose rows are to be sent in that format.
 	Copy        *Copy

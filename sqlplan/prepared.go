@@ -1,6 +1,7 @@
 package sqlplan
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -19,6 +20,8 @@ type Prepared struct {
 
 	// Args are the expressions in an EXECUTE.
 	Args []string
+	// Before and After are the text around an EXECUTE in EXPLAIN or CREATE TABLE AS.
+	Before, After string
 }
 
 // prepare reads PREPARE name (types) AS statement.
@@ -37,19 +40,23 @@ func (p *parser) prepare() statement {
 		p.expectOp(")")
 	}
 	p.expect("as")
-	switch {
-	case p.is("select"), p.is("values"), p.is("with"), p.is("insert"), p.is("update"), p.is("delete"), p.isOp("("):
-	default:
+	if !p.startsPreparable() {
 		p.unexpected()
 	}
 	x.Text, x.Offset = p.rest()
 	return &sessionStatement{kind: Prepare, tag: "PREPARE", prepared: x}
 }
 
+// startsPreparable reports whether a query or a statement that changes rows begins here.
+func (p *parser) startsPreparable() bool {
+	return p.isOp("(") || slices.ContainsFunc([]string{"select", "values", "table", "with", "insert", "update", "delete", "merge"}, p.is)
+}
+
 // execute reads EXECUTE name (arguments).
-func (p *parser) execute() statement {
+func (p *parser) execute() *sessionStatement {
+	x := &Prepared{Before: p.src[:p.tok.pos]}
 	p.expect("execute")
-	x := &Prepared{Name: p.name()}
+	x.Name = p.name()
 	if p.acceptOp("(") {
 		x.Args = commaList(p, func() string {
 			start := p.tok.pos

@@ -14,9 +14,11 @@ type printer struct {
 	bare bool // write columns without their tables, as in index expressions and CHECK
 
 	sessions []SessionValue
-	refs     *references // if set, they are collected
-	notes    *notes      // of the RETURNING that is written
-	types    *UserTypes  // of the schema
+	picks    *[]*query     // if set, arguments stand for the results of locking queries, which are collected here
+	replaced map[expr]expr // what is written in the place of an expression
+	refs     *references   // if set, they are collected
+	notes    *notes        // of the RETURNING that is written
+	types    *UserTypes    // of the schema
 
 	decimals   bool // numerics have the exact form (decimal.go)
 	stored     bool // a definition is written
@@ -118,6 +120,13 @@ func (p *printer) operand(e expr) {
 }
 
 func (p *printer) expr(e expr) {
+	if other := p.replaced[e]; other != nil {
+		p.operand(other)
+		return
+	}
+	if x, ok := e.(*unreplaced); ok {
+		e = x.x
+	}
 	if e == nil || p.noted(e) || p.decimal(e) {
 		return
 	}
@@ -166,6 +175,10 @@ func (p *printer) node(e expr) {
 	case *columnRef:
 		if x.col != nil && x.col.tableOID != 0 {
 			p.w(strconv.FormatUint(uint64(x.col.tableOID), 10))
+			return
+		}
+		if x.col != nil && x.col.stands != nil {
+			p.operand(x.col.stands)
 			return
 		}
 		if x.col != nil && x.col.sql != "" {

@@ -1,6 +1,7 @@
 package sqlplan
 
 import (
+	"maps"
 	"strconv"
 	"strings"
 
@@ -9,9 +10,15 @@ import (
 
 // query writes a query. With aliases, its columns get the names that the query around it uses.
 func (p *printer) query(q *query, aliases bool) {
-	if p.refs != nil && q.locking != nil {
+	if p.picks != nil && q.locking != nil {
 		p.picked(q, aliases)
 		return
+	}
+	if q.core != nil && q.core.replaced != nil {
+		if p.replaced == nil {
+			p.replaced = map[expr]expr{}
+		}
+		maps.Copy(p.replaced, q.core.replaced)
 	}
 	p.with(q.with)
 	switch {
@@ -177,10 +184,17 @@ func (p *printer) with(w *with) {
 		p.refs.cte(c, true)
 	}
 	writeList(p, w.ctes, func(c *cte) {
-		p.name(c.name)
-		p.w("(")
-		writeList(p, c.cols, func(col rangeColumn) { p.name(col.emit) })
-		p.w(") AS ")
+		if c.change != nil { // only to collect its references
+			p.change(c.change)
+			return
+		}
+		p.name(c.emit)
+		if len(c.cols) > 0 {
+			p.w("(")
+			writeList(p, c.cols, func(col rangeColumn) { p.name(col.emit) })
+			p.w(")")
+		}
+		p.w(" AS ")
 		if c.materialized != "" {
 			p.w(c.materialized, " ")
 		}
@@ -210,7 +224,7 @@ func (p *printer) core(q *query, aliases bool) {
 			p.expr(item.x)
 		}
 		if aliases && i < len(q.cols) {
-			if ref, ok := item.x.(*columnRef); !ok || ref.col == nil || ref.col.set != nil || ref.col.inexact && p.decimals || ref.col.emit != q.cols[i].emit {
+			if ref, ok := item.x.(*columnRef); !ok || ref.col == nil || ref.col.set != nil || c.replaced != nil || ref.col.inexact && p.decimals || ref.col.emit != q.cols[i].emit {
 				p.w(" AS ")
 				p.name(q.cols[i].emit)
 			}
@@ -282,14 +296,17 @@ func (p *printer) fromItem(f fromItem) {
 		p.refs.item(x.item, true)
 		if x.cte != nil {
 			p.refs.cte(x.cte, false)
-			p.name(x.cte.name)
-			p.alias(x.item.emit, x.cte.name)
+			p.name(x.cte.emit)
+			p.alias(x.item.emit, x.cte.emit)
 			return
 		}
 		if x.item.relation.Catalog {
 			p.w("pg_catalog.")
 		}
 		p.name(x.item.relation.Name)
+		if x.search != nil {
+			p.expr(&row{items: x.search})
+		}
 		p.alias(x.item.emit, x.item.relation.Name)
 	case *subqueryRef:
 		p.refs.item(x.item, true)
@@ -305,7 +322,11 @@ func (p *printer) fromItem(f fromItem) {
 		p.alias(x.item.emit, "")
 	case *setRef:
 		p.refs.item(x.item, true)
-		p.arrays(x.arrays)
+		if x.function != "" {
+			p.expr(&emitCall{name: x.function, args: x.arrays})
+		} else {
+			p.arrays(x.arrays)
+		}
 		p.alias(x.item.emit, "")
 	case *join:
 		p.fromItem(x.left)
@@ -325,6 +346,8 @@ func (p *printer) fromItem(f fromItem) {
 		if x.on != nil {
 			p.w(" ON ")
 			p.expr(x.on)
+		} else if x.kind != "CROSS" { // PostgreSQL needs a condition when a view is shown
+			p.w(" ON 1 = 1")
 		}
 	}
 }
@@ -377,7 +400,11 @@ func (p *printer) packedRows(q *query) {
 		if i > 0 {
 			p.w(", ")
 		}
-		p.name(c.emit)
+		if name := quoteName(c.emit); c.typ.OID == pgtype.Bytea {
+			p.w("CASE WHEN ", name, ` IS NOT NULL THEN '\x' || hex(`, name, ") END")
+		} else {
+			p.w(name)
+		}
 	}
 	p.w(")) FROM (")
 	p.query(q, true)
@@ -412,7 +439,7 @@ func (p *printer) insert(s *insertStatement) {
 // source writes the inserted query. Before ON CONFLICT it needs a WHERE, because SQLite would take ON for a join
 // condition (https://sqlite.org/lang_upsert.html, section 2.2).
 func (p *printer) source(s *insertStatement) {
-	if s.first != nil || s.conflict != nil && s.source.values == nil {
+	if s.first != nil || s.conflict != nil && !s.source.isValues() {
 		p.w("SELECT * FROM (")
 		p.query(s.source, false)
 		p.w(") WHERE 1")
@@ -481,7 +508,7 @@ func (p *printer) update(s *updateStatement) {
 	p.with(s.with)
 	p.w("UPDATE ")
 	p.target(s.target)
-	p.sets(s.sets)
+	p.sets(s.notes.inSets(s.sets, s.target.item))
 	if p.from(s.from); s.from == nil && s.readsOwn {
 		// With FROM, SQLite computes all new values before it changes the first row.
 		p.w(" FROM (SELECT 1) AS one_row")

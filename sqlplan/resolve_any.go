@@ -81,10 +81,6 @@ func (r *resolver) quantified(x *quantified, sc *scope) expr {
 	if r.err != nil {
 		return x
 	}
-	if _, isRow := left.(*row); isRow {
-		r.unsupported(x.pos, "a row with ANY or ALL")
-		return x
-	}
 	if x.array != nil {
 		if e := r.arrayAny(x, left, sc); e != nil || r.err != nil {
 			return e
@@ -95,17 +91,15 @@ func (r *resolver) quantified(x *quantified, sc *scope) expr {
 	var element expr
 	if x.sub != nil {
 		cols := r.query(x.sub, sc)
-		if r.err == nil && len(cols) != 1 {
-			r.fail(x.pos, errcode.SyntaxError, "subquery has too many columns")
-		}
 		if r.err != nil {
 			return x
 		}
-		if cols[0].typ.OID == pgtype.Unknown {
+		if len(cols) == 1 && cols[0].typ.OID == pgtype.Unknown {
 			x.sub = r.coerceQuery(x.sub, []pgtype.Type{pgtype.Of(pgtype.Text)}, implicit)
 		}
-		item := &rangeItem{emit: x.emit, columns: rangeColumns(x.sub.cols)}
-		element = item.ref(&item.columns[0], x.pos)
+		from, columns := r.derived(x.sub)
+		from.(*subqueryRef).item.emit = x.emit
+		element = r.operandOfQuery(left, columns, x.pos)
 	} else {
 		array := r.quantifiedArray(x.array, left, sc)
 		if r.err != nil {

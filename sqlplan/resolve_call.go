@@ -14,6 +14,12 @@ import (
 
 // call resolves a function call. The planner implements some functions itself; the others are in pgfunc.
 func (r *resolver) call(x *call, sc *scope) expr {
+	if x.within {
+		return r.withinGroup(x, sc)
+	}
+	if e := r.distinctStrings(x, sc); e != nil {
+		return e
+	}
 	if e, isSet := r.setInList(x, sc); isSet {
 		return e
 	}
@@ -29,6 +35,10 @@ func (r *resolver) call(x *call, sc *scope) expr {
 		aggregate = false // the arguments of a window function may contain aggregates
 	}
 	if aggregate {
+		if outer := aggregatingScope(x, sc); outer != sc { // SQLite finds that query too, but only from a select list
+			e := r.call(x, outer)
+			return &subquery{node: *e.base(), sub: selection([]expr{e}, nil, nil), single: true}
+		}
 		if !r.beginAggregate(x, sc) {
 			return x
 		}
@@ -95,6 +105,8 @@ func (r *resolver) plannerFunction(x *call, sc *scope) (expr, bool) {
 				return x, true
 			}
 			return r.unifyCall(x), true
+		case "grouping":
+			return r.groupingCall(x, sc), true
 		case "current_user", "session_user", "user", "current_role":
 			return r.session(x.pos, CurrentUser), true
 		}
@@ -285,17 +297,13 @@ func (r *resolver) greatestOrLeast(x *call) expr {
 func (r *resolver) beginAggregate(x *call, sc *scope) bool {
 	switch {
 	case sc == nil || sc.core == nil || sc.clause != "":
-		where := "this context"
-		if sc != nil && sc.clause != "" {
-			where = sc.clause
-		}
-		r.fail(x.pos, errcode.GroupingError, "aggregate functions are not allowed in %s", where)
+		r.fail(x.pos, errcode.GroupingError, "aggregate functions are not allowed in %s", sc.place())
 		return false
 	case sc.core.inside > 0:
 		r.fail(x.pos, errcode.GroupingError, "aggregate function calls cannot be nested")
 		return false
 	}
-	sc.core.aggregates++
+	sc.core.calls = append(sc.core.calls, x)
 	sc.core.inside++
 	x.agg = true
 	return true
@@ -428,6 +436,13 @@ func argument(f *pgfunc.Function, i int) uint32 {
 
 // applyFunction converts the arguments and returns the call.
 func (r *resolver) applyFunction(x *call, f *pgfunc.Function, sc *scope) expr {
+	if f.Window && len(x.args) == 3 { // the value and the default of lag() and lead()
+		pair := []expr{x.args[0], x.args[2]}
+		if _, ok := commonType(typesOf(pair)); ok {
+			r.unify(pair, x.name)
+			x.args[0], x.args[2] = pair[0], pair[1]
+		}
+	}
 	result := pgtype.Of(f.Result)
 	element, _ := polymorphic(x, f)
 	if element == pgtype.Text && !f.Aggregate && !compatible[f.Name] && undecided(x, f) {
@@ -572,7 +587,7 @@ func (r *resolver) aggregateClauses(x *call, f *pgfunc.Function, sc *scope) {
 		return
 	}
 	if f.Window && x.over == nil {
-		r.fail(x.pos, errcode.WindowingError, "window function %s requires an OVER clause", x.name)
+		r.fail(x.pos, errcode.WrongObjectType, "window function %s requires an OVER clause", x.name)
 		return
 	}
 	if x.over != nil && !f.Aggregate && !f.Window {
@@ -612,55 +627,6 @@ func (r *resolver) distinctArguments(x *call) {
 	}
 	r.unsupported(x.pos, "DISTINCT in %s with several arguments", x.name).
 		WithHint("Select the distinct values in a subquery.")
-}
-
-func (r *resolver) over(x *call, sc *scope) {
-	if sc == nil || sc.core == nil || sc.clause != "" {
-		where := "this context"
-		if sc != nil && sc.clause != "" {
-			where = sc.clause
-		}
-		r.fail(x.pos, errcode.WindowingError, "window functions are not allowed in %s", where)
-		return
-	}
-	if x.over.nameOnly || x.over.ref != "" {
-		if sc.core.windows[x.over.ref] == nil {
-			r.fail(x.over.pos, errcode.UndefinedObject, "window \"%s\" does not exist", x.over.ref)
-			return
-		}
-	}
-	if !x.over.nameOnly {
-		r.window(x.over, sc)
-	}
-}
-
-func (r *resolver) window(w *window, sc *scope) {
-	for i, e := range w.partition {
-		w.partition[i] = r.expr(e, sc)
-	}
-	for i := range w.order {
-		w.order[i].x = r.expr(w.order[i].x, sc)
-		w.order[i].keepNulls = keepNulls(w.order[i])
-		r.sortable(w.order[i].x)
-		r.sortBy(&w.order[i])
-	}
-	if w.frame == nil || r.err != nil {
-		return
-	}
-	for _, b := range []*frameBound{&w.frame.start, &w.frame.end} {
-		if b.offset == nil {
-			continue
-		}
-		if w.frame.unit == "RANGE" && len(w.order) == 1 && r.isDecimal(w.order[0].x) { // SQLite adds the offset
-			w.order[0].x = r.forSQLite(w.order[0].x)
-		}
-		b.offset = r.expr(b.offset, sc)
-		if t := b.offset.base().typ.OID; t != pgtype.Unknown && numberRank(t) == 0 {
-			r.unsupported(b.offset.base().pos, "a frame offset of type %s", operandName(b.offset.base().typ))
-			return
-		}
-		b.offset = r.coerce(b.offset, pgtype.Of(pgtype.Int8), implicit)
-	}
 }
 
 // sortable refuses to sort by types that PostgreSQL cannot order, or that SQLite orders differently.

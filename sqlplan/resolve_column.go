@@ -66,19 +66,12 @@ func (r *resolver) checkIndexColumn(e expr, allowed bool) {
 
 // columnIn looks for a column in one scope.
 func (r *resolver) columnIn(x *columnRef, s *scope) (found bool, e expr) {
-	if x.table == "" {
-		for _, m := range s.merged {
-			if sameName(m.name, x.column) {
-				return true, m.make(x.pos)
-			}
-		}
-	}
 	var hits int
 	for _, item := range s.items {
 		if x.table != "" && !r.isCalled(item, x.schema, x.table) {
 			continue
 		}
-		if c := item.find(x.column); c != nil && (!c.hidden || x.table != "" || hits == 0) {
+		if c := item.find(x.column); c != nil && (x.table != "" || c.hidden && hits == 0 || !c.hidden && !item.covered) {
 			x.from, x.col = item, c
 			hits++
 			if item.isDuplicate(c) {
@@ -90,7 +83,9 @@ func (r *resolver) columnIn(x *columnRef, s *scope) (found bool, e expr) {
 	case 0:
 		return false, nil
 	case 1:
-		x.typ = x.col.typ
+		if x.typ = x.col.typ; x.col.stands != nil {
+			*x = *x.from.ref(x.col, x.pos)
+		}
 		return true, x
 	}
 	r.fail(x.pos, errcode.AmbiguousColumn, "column reference \"%s\" is ambiguous", x.column)
@@ -105,6 +100,9 @@ func (item *rangeItem) find(name string) *rangeColumn {
 	}
 	if r := item.relation; r != nil && r.Kind == Table && !r.WithoutRowid && (sameName(name, "rowid") || sameName(name, "_rowid_")) {
 		return &rangeColumn{name: name, emit: name, typ: pgtype.Of(pgtype.Int8), notNull: true, hidden: true}
+	}
+	if name == "ctid" && item.hasRowids() {
+		return &rangeColumn{name: name, typ: pgtype.Of(pgtype.TID), notNull: true, hidden: true, stands: &storageCast{x: item.rowid(), class: "TEXT"}}
 	}
 	if item.tableOID != 0 && name == "tableoid" {
 		return &rangeColumn{name: name, typ: pgtype.Of(pgtype.OID), notNull: true, hidden: true, tableOID: item.tableOID}
@@ -147,6 +145,9 @@ func (r *resolver) noColumn(x *columnRef, sc *scope) {
 
 // ref returns a resolved reference to a column.
 func (item *rangeItem) ref(c *rangeColumn, pos int) *columnRef {
+	if other, ok := c.stands.(*columnRef); ok {
+		return &columnRef{node: node{pos, c.typ}, table: other.table, column: c.name, from: other.from, col: other.col}
+	}
 	return &columnRef{node: node{pos, c.typ}, table: item.name, column: c.name, from: item, col: c}
 }
 
@@ -163,12 +164,6 @@ func (r *resolver) expandStar(x *star, sc *scope) []selectItem {
 		if len(sc.items) == 0 {
 			r.fail(x.pos, errcode.SyntaxError, "SELECT * with no tables specified is not valid")
 		}
-		for _, m := range sc.merged {
-			if m.make == nil {
-				continue // merged into an earlier column
-			}
-			items = append(items, selectItem{x: m.make(x.pos), alias: m.name})
-		}
 	}
 	found := false
 	for _, item := range sc.items {
@@ -178,7 +173,7 @@ func (r *resolver) expandStar(x *star, sc *scope) []selectItem {
 		found = true
 		for i := range item.columns {
 			c := &item.columns[i]
-			if c.hidden || x.table == "" && sc.isMerged(c) {
+			if c.hidden || x.table == "" && item.covered {
 				continue
 			}
 			items = append(items, selectItem{x: item.ref(c, x.pos), alias: c.name})
@@ -192,15 +187,6 @@ func (r *resolver) expandStar(x *star, sc *scope) []selectItem {
 		r.fail(x.pos, errcode.UndefinedTable, "missing FROM-clause entry for table \"%s\"", x.table)
 	}
 	return items
-}
-
-func (sc *scope) isMerged(c *rangeColumn) bool {
-	for _, m := range sc.merged {
-		if m.left == c || m.right == c {
-			return true
-		}
-	}
-	return false
 }
 
 // notNull reports whether an expression is known never to be NULL.

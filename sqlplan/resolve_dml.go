@@ -169,7 +169,8 @@ func (r *resolver) insertColumns(s *insertStatement, item *rangeItem) []int {
 	var columns []int
 	if s.columns == nil {
 		for i, c := range item.relation.Columns {
-			if !c.Hidden && !c.Generated {
+			// The first release had no place for generated columns in VALUES.
+			if !c.Hidden && (!c.Generated || s.source != nil && s.source.isValues() && len(s.source.values.rows[0]) == len(item.columns)) {
 				columns = append(columns, i)
 			}
 		}
@@ -291,8 +292,22 @@ func (r *resolver) insertQuery(s *insertStatement, item *rangeItem, columns []in
 	return columns
 }
 
+// typeLiterals gives the literals and parameters in a select list the types of the columns that they are assigned to.
+func (r *resolver) typeLiterals(q *query, item *rangeItem, columns []int) {
+	if q.core == nil {
+		return
+	}
+	r.changeItems(q, func(i int, x expr) expr {
+		if x.base().typ.OID != pgtype.Unknown {
+			return x
+		}
+		return r.coerce(x, item.relation.Columns[columns[i]].Type, assigned)
+	})
+}
+
 // assignQuery converts the columns of the inserted query in a query around it.
 func (r *resolver) assignQuery(s *insertStatement, item *rangeItem, columns []int) {
+	r.typeLiterals(s.source, item, columns)
 	outer, from := selectFrom(s.source)
 	changed := false
 	for i, c := range columns {
@@ -332,6 +347,9 @@ func (r *resolver) conflict(c *onConflict, item *rangeItem) {
 		r.unsupported(c.pos, "ON CONFLICT of a full text index")
 		return
 	}
+	if c.constraint.name != "" {
+		r.conflictConstraint(c, item.relation)
+	}
 	for _, key := range item.relation.DeferrableKeys() {
 		if c.target == nil {
 			r.unsupported(c.pos, "ON CONFLICT without columns for a table with a deferrable unique constraint")
@@ -349,6 +367,14 @@ func (r *resolver) conflict(c *onConflict, item *rangeItem) {
 			c.target[i].x = bareColumn(ref)
 		}
 	}
+	if r.err != nil {
+		return
+	}
+	seen := map[string]bool{}
+	c.target = slices.DeleteFunc(c.target, func(t indexColumn) bool { // SQLite would look for an index that has a column twice
+		defer func() { seen[sqlOf(t.x)] = true }()
+		return seen[sqlOf(t.x)]
+	})
 	if c.where != nil {
 		c.where = r.boolean(r.expr(c.where, bare), "WHERE")
 	}
@@ -362,6 +388,21 @@ func (r *resolver) conflict(c *onConflict, item *rangeItem) {
 	c.update = r.sets(c.update, item, sc)
 	if c.filter != nil {
 		c.filter = r.boolean(r.expr(c.filter, sc), "WHERE")
+	}
+}
+
+// conflictConstraint makes the columns of a named constraint the target of ON CONFLICT.
+func (r *resolver) conflictConstraint(c *onConflict, rel *Relation) {
+	all := rel.Constraints()
+	switch i := slices.IndexFunc(all, func(k Constraint) bool { return BareName(k.Name) == c.constraint.name }); {
+	case i < 0:
+		r.fail(c.constraint.pos, errcode.UndefinedObject, "constraint \"%s\" for table \"%s\" does not exist", c.constraint.name, rel.Name)
+	case !all[i].isKey():
+		r.fail(c.constraint.pos, errcode.WrongObjectType, "constraint in ON CONFLICT clause has no associated index")
+	default:
+		for _, name := range all[i].Columns {
+			c.target = append(c.target, indexColumn{x: &columnRef{node: node{pos: c.pos}, column: name}})
+		}
 	}
 }
 
@@ -416,8 +457,8 @@ func (r *resolver) setQuery(a *assignment, item *rangeItem, columns []int, sc *s
 		return
 	}
 	if a.sub.core == nil || a.sub.core.distinct || a.sub.order != nil {
-		r.unsupported(a.sub.pos, "this query in an assignment to several columns")
-		return
+		r.typeLiterals(a.sub, item, columns)
+		a.sub, _ = r.around(a.sub)
 	}
 	for i, c := range columns {
 		x := &a.sub.core.items[i].x
@@ -442,14 +483,7 @@ func (r *resolver) update(s *updateStatement) []outColumn {
 	}
 	defer r.noteOneRow(s.where, item)
 	cols, notes := r.returning(&s.returning, item, sc.items[1:], func(attribute int16) bool { return !s.changes(item, attribute) })
-	if s.notes = notes; notes != nil && r.err == nil {
-		i := slices.IndexFunc(s.sets, func(a assignment) bool { return a.sub == nil })
-		if i < 0 {
-			r.unsupported(s.target.pos, "this RETURNING after SET (…) = (SELECT …)")
-			return cols
-		}
-		s.sets[i].x, s.readsOwn = notes.note(s.sets[i].x, item.rowid()), true
-	}
+	s.notes, s.readsOwn = notes, s.readsOwn || notes != nil
 	return cols
 }
 

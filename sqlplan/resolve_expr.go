@@ -37,6 +37,9 @@ func (r *resolver) expr(e expr, sc *scope) expr {
 		return r.unary(x, sc)
 	case *binary:
 		if _, isRow := x.l.(*row); isRow && (slices.Contains(comparisons, x.op) || x.op == "IS" || x.op == "IS NOT") {
+			if q, ok := x.r.(*subquery); ok {
+				return r.compareWithQuery(x, q.sub, sc)
+			}
 			x.l, x.r = r.tuple(x.l, sc), r.tuple(x.r, sc)
 			return r.binary(x)
 		}

@@ -48,11 +48,20 @@ func (r *resolver) queryActs(q *query, outer *scope) (cols []outColumn, acts boo
 
 // addSubquery adds a query in FROM, with the given columns, to the scope.
 func (r *resolver) addSubquery(x *subqueryRef, cols []outColumn, sc *scope) fromItem {
-	x.item = &rangeItem{name: x.alias, emit: x.alias, columns: rangeColumns(cols)}
-	r.unambiguous(x.item)
+	x.item = r.subqueryItem(x)
+	x.item.columns = rangeColumns(cols)
 	r.renameColumns(x.item, x.columns, x.pos)
 	r.addItem(x.item, x.pos, sc)
 	return x
+}
+
+// subqueryItem returns the item of a query in FROM, without columns.
+func (r *resolver) subqueryItem(x *subqueryRef) *rangeItem {
+	item := &rangeItem{name: x.alias, emit: x.alias}
+	if r.unambiguous(item); x.alias == "" {
+		item.emit = r.ownName("subquery")
+	}
+	return item
 }
 
 func (r *resolver) addItem(item *rangeItem, pos int, sc *scope) {
@@ -97,19 +106,13 @@ func (r *resolver) tableRef(x *tableRef, sc *scope) fromItem {
 		name = x.name
 	}
 	if x.schema == "" {
-		for s := r.ctes; s != nil; s = s.parent {
-			if sameName(s.cte.name, x.name) {
-				x.cte = s.cte
-				if s.cte.cols == nil {
-					r.fail(x.pos, errcode.UndefinedTable, "relation \"%s\" does not exist", x.name).
-						WithDetail("There is a WITH item named \"%s\", but it cannot be referenced from this part of the query.", x.name)
-					return x
-				}
-				x.item = &rangeItem{name: name, emit: name, columns: append([]rangeColumn(nil), s.cte.cols...)}
+		if x.cte = r.ctes.find(x.name); x.cte != nil {
+			if r.readable(x.cte, x.pos) {
+				x.item = &rangeItem{name: name, emit: name, columns: slices.Clone(x.cte.cols)}
 				r.renameColumns(x.item, x.columns, x.pos)
 				r.addItem(x.item, x.pos, sc)
-				return x
 			}
+			return x
 		}
 	}
 	if x.schema == "pg_catalog" || x.schema == "information_schema" || x.schema == "" && r.schema.find(r.schema.path.find("", x.name, r.schema.taken)) == nil {
@@ -206,137 +209,14 @@ func (rel *Relation) integerKey() int {
 	return key
 }
 
-func (r *resolver) join(j *join, sc *scope) {
-	inner := &scope{parent: sc.parent, beside: sc, core: sc.core, clause: "JOIN conditions"}
-	j.left = r.fromItem(j.left, inner)
-	split := len(inner.items)
-	mergedLeft := len(inner.merged)
-	right := &scope{parent: sc.parent, beside: inner, core: sc.core}
-	j.right = r.fromItem(j.right, right)
-	if r.err != nil {
-		return
-	}
-	for _, item := range right.items {
-		r.addItem(item, j.pos, inner)
-	}
-	inner.merged = append(inner.merged, right.merged...)
-	if j.natural {
-		j.using = commonNames(inner, split)
-	}
-	if j.on != nil {
-		j.on = r.boolean(r.expr(j.on, inner), "JOIN/ON")
-	}
-	for _, name := range j.using {
-		r.using(j, name, inner, split, mergedLeft)
-	}
-	if j.kind == "LEFT" || j.kind == "FULL" {
-		setOptional(inner.items[split:])
-	}
-	if j.kind == "RIGHT" || j.kind == "FULL" {
-		setOptional(inner.items[:split])
-	}
-	for _, item := range inner.items {
-		r.addItem(item, j.pos, sc)
-	}
-	sc.merged = append(sc.merged, inner.merged...)
-}
-
-func setOptional(items []*rangeItem) {
-	for _, item := range items {
-		item.optional = true
-	}
-}
-
-// commonNames returns the names of the columns that NATURAL JOIN compares.
-func commonNames(sc *scope, split int) []string {
-	var names []string
-	for _, item := range sc.items[:split] {
-		for i, c := range item.columns {
-			if c.hidden {
-				continue
-			}
-			for _, other := range sc.items[split:] {
-				if o := other.find(c.name); o != nil && !o.hidden && !sc.isMergedRight(&item.columns[i]) {
-					names = append(names, c.name)
-				}
-			}
-		}
-	}
-	return names
-}
-
-// using adds the join condition and the merged column for one column of USING.
-func (r *resolver) using(j *join, name string, sc *scope, split, mergedLeft int) {
-	find := func(items []*rangeItem, side string) (*rangeItem, *rangeColumn) {
-		var from *rangeItem
-		var col *rangeColumn
-		for _, item := range items {
-			if c := item.find(name); c != nil && !c.hidden && !sc.isMergedRight(c) {
-				if col != nil {
-					r.fail(j.pos, errcode.AmbiguousColumn, "common column name \"%s\" appears more than once in %s table", name, side)
-				}
-				from, col = item, c
-			}
-		}
-		if col == nil {
-			r.fail(j.pos, errcode.UndefinedColumn, "column \"%s\" specified in USING clause does not exist in %s table", name, side)
-		}
-		return from, col
-	}
-	li, lc := find(sc.items[:split], "left")
-	ri, rc := find(sc.items[split:], "right")
-	if r.err != nil {
-		return
-	}
-	for i := range sc.merged[:mergedLeft] {
-		if sameName(sc.merged[i].name, name) && j.kind != "INNER" && j.kind != "LEFT" {
-			r.unsupported(j.pos, "a %s JOIN with USING over a column that is merged already", j.kind)
-			return
-		}
-	}
-	equal := r.compare(&binary{node: node{pos: j.pos}, op: "=", l: li.ref(lc, j.pos), r: ri.ref(rc, j.pos)})
-	if j.on == nil {
-		j.on = equal
-	} else {
-		j.on = &logical{node: node{j.pos, pgtype.Of(pgtype.Bool)}, op: "AND", args: []expr{j.on, equal}}
-	}
-	m := mergedColumn{name: lc.name, left: lc, right: rc}
-	switch j.kind {
-	case "RIGHT":
-		m.make = func(pos int) expr { return ri.ref(rc, pos) }
-	case "FULL":
-		m.make = func(pos int) expr {
-			c := &call{node: node{pos: pos}, name: "coalesce", keyword: true, args: []expr{li.ref(lc, pos), ri.ref(rc, pos)}}
-			return r.unifyCall(c)
-		}
-	default:
-		m.make = func(pos int) expr { return li.ref(lc, pos) }
-	}
-	// a JOIN b USING (x) JOIN c USING (x) has only one merged x.
-	for i := range sc.merged {
-		if sameName(sc.merged[i].name, name) {
-			sc.merged = append(sc.merged, mergedColumn{name: "", left: rc, right: rc})
-			return
-		}
-	}
-	sc.merged = append(sc.merged, m)
-}
-
-// isMergedRight reports whether c is the right column of a merged one.
-func (sc *scope) isMergedRight(c *rangeColumn) bool {
-	for _, m := range sc.merged {
-		if m.right == c {
-			return true
-		}
-	}
-	return false
-}
-
 // functionRef resolves f(…) in FROM.
 func (r *resolver) functionRef(x *functionRef, sc *scope) fromItem {
 	alias := x.alias
 	if alias == "" {
 		alias = x.call.name
+	}
+	if item := r.sqliteFunction(x, alias, sc); item != nil {
+		return item
 	}
 	beside := lateral(sc)
 	if x.ordinality || x.more != nil || x.call.definition != nil {

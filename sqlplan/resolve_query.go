@@ -21,7 +21,9 @@ func (r *resolver) query(q *query, outer *scope) []outColumn {
 	case q.core != nil:
 		q.cols = r.core(q, outer)
 	case q.set != nil:
-		q.cols = r.setOperation(q.set, outer)
+		if q.cols = r.setOperation(q.set, outer); r.err == nil && q.set.all && q.set.op != "UNION" {
+			r.keepDuplicates(q)
+		}
 		r.orderSet(q)
 	default:
 		q.cols = r.values(q.values, outer)
@@ -40,6 +42,9 @@ func (r *resolver) query(q *query, outer *scope) []outColumn {
 	q.offset = r.limit(q.offset, "OFFSET", outer)
 	if r.write {
 		r.noteUnorderedLimit(q)
+	}
+	if r.err == nil && (q.ties || r.usesColumns(q.limit) || r.usesColumns(q.offset)) {
+		r.limitByNumbers(q)
 	}
 	return q.cols
 }
@@ -61,70 +66,9 @@ func (r *resolver) limit(e expr, clause string, outer *scope) expr {
 	}
 	e = r.coerce(e, pgtype.Of(pgtype.Int8), assigned)
 	if c, ok := e.(*constant); ok && c.val.Int() < 0 {
-		r.fail(e.base().pos, errcode.Code("2201W"), "%s must not be negative", clause)
+		r.fail(e.base().pos, map[string]errcode.Code{"LIMIT": "2201W", "OFFSET": "2201X"}[clause], "%s must not be negative", clause)
 	}
 	return e
-}
-
-// with resolves the queries of a WITH and adds them to r.ctes. The returned function removes them.
-func (r *resolver) with(w *with, outer *scope) (restore func()) {
-	if w == nil {
-		return func() {}
-	}
-	saved := r.ctes
-	restore = func() { r.ctes = saved }
-	for i, c := range w.ctes {
-		c.with = w
-		for _, other := range w.ctes[:i] {
-			if sameName(other.name, c.name) {
-				r.fail(c.pos, errcode.DuplicateAlias, "WITH query name \"%s\" specified more than once", c.name)
-				return restore
-			}
-		}
-		if w.recursive && c.query.set != nil {
-			r.recursive(c, outer)
-		} else {
-			cols, acts := r.queryActs(c.query, outer)
-			if acts {
-				c.materialized = "MATERIALIZED"
-			}
-			r.cteColumns(c, cols)
-		}
-		r.ctes = &cteScope{r.ctes, c}
-	}
-	return restore
-}
-
-// recursive resolves a WITH RECURSIVE query. Its first part gives the columns their types, so that the second part
-// can read from the query itself.
-func (r *resolver) recursive(c *cte, outer *scope) {
-	set := c.query.set
-	first := r.query(set.left, outer)
-	for i := range first {
-		if first[i].typ.OID == pgtype.Unknown {
-			first[i].typ = pgtype.Of(pgtype.Text)
-		}
-		first[i].typ.Mod = -1 // the second part may have another modifier
-	}
-	r.cteColumns(c, first)
-	for i := range c.cols {
-		c.cols[i].notNull = false
-	}
-	saved := r.ctes
-	r.ctes = &cteScope{r.ctes, c}
-	r.query(c.query, outer)
-	r.ctes = saved
-	if r.err != nil {
-		return
-	}
-	for i, col := range c.query.cols {
-		if c.cols[i].typ.OID != 0 && col.typ.OID != c.cols[i].typ.OID {
-			r.fail(c.pos, errcode.DatatypeMismatch, "recursive query \"%s\" column %d has type %s in non-recursive term but type %s overall",
-				c.name, i+1, formatType(c.cols[i].typ), formatType(col.typ)).
-				WithHint("Cast the output of the non-recursive term to the correct type.")
-			return
-		}
-	}
 }
 
 func (r *resolver) cteColumns(c *cte, cols []outColumn) {
@@ -182,44 +126,35 @@ func (r *resolver) core(q *query, outer *scope) []outColumn {
 		c.where = r.boolean(r.expr(c.where, sc), "WHERE")
 		sc.clause = ""
 	}
+	if c.sets != nil {
+		setOptional(sc.items)
+	}
 	r.windows(c, sc)
-	sets := &setRef{}
-	sc.core.sets = sets
+	sc.core.setsAllowed = true
 	cols := r.items(&c.items, sc)
-	sc.core.sets = nil
-	if sets.arrays != nil {
-		c.from = append(c.from, sets)
-	}
+	listAggregates := sc.core.calls != nil
+	sc.core.listed = true
 	r.groupBy(c, cols, sc)
-	if c.having != nil {
-		c.having = r.boolean(r.expr(c.having, sc), "HAVING")
-	}
 	r.orderCore(q, cols, sc)
 	r.distinctOn(q, cols, sc)
-	c.aggregated = sc.core.aggregates > 0
-	if r.err == nil && (sc.core.aggregates > 0 || c.group != nil || c.having != nil) {
-		r.checkGrouping(q, sc)
+	if sc.core.setsAllowed = false; c.having != nil {
+		c.having = r.boolean(r.expr(c.having, sc), "HAVING")
+		r.noWindowCall("HAVING", c.having)
 	}
-	if q.locking != nil && (c.distinct || c.on != nil || c.group != nil || sc.core.aggregates > 0) {
+	c.aggregated = sc.core.calls != nil || c.having != nil
+	if c.aggregated && !listAggregates && c.group == nil && c.sets == nil {
+		c.sets = [][]int{nil} // SQLite would not know that there is one group
+	}
+	if r.err == nil {
+		r.groupAndExpand(q, sc)
+	}
+	for i := range cols {
+		cols[i].notNull = cols[i].notNull && c.sets == nil
+	}
+	if q.locking != nil && (c.distinct || c.on != nil || c.group != nil || sc.core.calls != nil) {
 		r.fail(q.pos, errcode.FeatureNotSupported, "FOR UPDATE is not allowed with DISTINCT, GROUP BY or aggregate functions")
 	}
 	return cols
-}
-
-func (r *resolver) windows(c *selectCore, sc *scope) {
-	if len(c.windows) > 0 {
-		sc.core.windows = map[string]*window{}
-	}
-	for _, w := range c.windows {
-		if sc.core.windows[w.name] != nil {
-			r.fail(w.def.pos, errcode.WindowingError, "window \"%s\" is already defined", w.name)
-		}
-		if w.def.ref != "" && sc.core.windows[w.def.ref] == nil {
-			r.fail(w.def.pos, errcode.UndefinedObject, "window \"%s\" does not exist", w.def.ref)
-		}
-		r.window(w.def, sc)
-		sc.core.windows[w.name] = w.def
-	}
 }
 
 // items resolves a select list and expands * in it.
@@ -364,11 +299,6 @@ func ordinal(e expr) (int, bool) {
 }
 
 func (sc *scope) has(column string) bool {
-	for _, m := range sc.merged {
-		if sameName(m.name, column) {
-			return true
-		}
-	}
 	for _, item := range sc.items {
 		if item.find(column) != nil {
 			return true
@@ -562,7 +492,7 @@ func (r *resolver) orderSet(q *query) {
 
 // orderByKeys makes the query SELECT … FROM (query) ORDER BY, which can sort by expressions.
 func (r *resolver) orderByKeys(q *query) {
-	core, item := selectFrom(&query{pos: q.pos, set: q.set, values: q.values, cols: q.cols})
+	core, item := selectFrom(&query{pos: q.pos, core: q.core, set: q.set, values: q.values, cols: q.cols})
 	for i := range item.columns {
 		core.items = append(core.items, selectItem{x: item.ref(&item.columns[i], q.pos)})
 	}

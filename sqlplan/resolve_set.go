@@ -1,7 +1,6 @@
 package sqlplan
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -242,13 +241,13 @@ func mayBeRow(e expr) bool {
 
 // setInList resolves a set-returning function in a select list: it joins the SELECT's tables. Several columns become a row.
 func (r *resolver) setInList(x *call, sc *scope) (expr, bool) {
-	if sc == nil || sc.core == nil || sc.core.sets == nil || sc.clause != "" {
+	if sc == nil || sc.core == nil || !sc.core.setsAllowed || sc.clause != "" && sc.clause != "GROUP BY" {
 		return nil, false
 	}
-	sets := sc.core.sets
-	sc.core.sets = nil // the arguments are no part of the select list
+	before := sc.core.depth
+	sc.core.depth = 0
+	defer func() { sc.core.depth = max(sc.core.depth, before) }()
 	parts, lists, ok := r.setParts(x, sc, false)
-	sc.core.sets = sets
 	if !ok {
 		return nil, false
 	}
@@ -264,10 +263,15 @@ func (r *resolver) setInList(x *call, sc *scope) (expr, bool) {
 	if r.err != nil {
 		return x, true
 	}
-	if sets.item == nil {
-		r.ranges++
-		name := fmt.Sprintf("set %d", r.ranges)
-		sets.item = &rangeItem{emit: name}
+	level := sc.core.depth
+	if sc.core.depth++; len(sc.core.levels) == level {
+		sc.core.levels = append(sc.core.levels, &setRef{item: &rangeItem{emit: r.ownName("set")}})
+	}
+	sets := sc.core.levels[level]
+	for i, part := range parts {
+		if at := slices.IndexFunc(sets.arrays, func(a expr) bool { return sc.core.listed && sqlOf(a) == sqlOf(part.array) }); at >= 0 {
+			parts[i].array = sets.arrays[at]
+		}
 	}
 	fields, columns := make([]pgtype.Field, len(parts)), make([]expr, len(parts))
 	for i, part := range parts {
@@ -287,7 +291,6 @@ func lateral(sc *scope) *scope {
 	l := &scope{parent: sc.parent, core: sc.core, clause: lateralClause}
 	for s := sc; s != nil; s = s.beside {
 		l.items = append(l.items, s.items...)
-		l.merged = append(l.merged, s.merged...)
 	}
 	return l
 }
@@ -303,12 +306,8 @@ func (r *resolver) lateralQuery(x *subqueryRef, sc *scope) fromItem {
 	if !beside.used {
 		return r.addSubquery(x, cols, sc)
 	}
-	set := &setRef{arrays: []expr{&packedRows{sub: x.sub}}, item: &rangeItem{name: x.alias, emit: x.alias}}
-	r.unambiguous(set.item)
+	set := &setRef{arrays: []expr{&packedRows{sub: x.sub}}, item: r.subqueryItem(x)}
 	for i, c := range cols {
-		if c.typ.OID == pgtype.Bytea {
-			r.unsupported(x.pos, "LATERAL with a column of type bytea")
-		}
 		set.item.columns = append(set.item.columns, rangeColumn{name: c.name, typ: c.typ, set: &setColumn{set: set, column: i}})
 	}
 	r.renameColumns(set.item, x.columns, x.pos)

@@ -48,6 +48,8 @@ type resolver struct {
 	locking  bool        // a query has a locking clause
 	affinity bool        // the result of a query is compared by SQLite's rules for values without a type
 	dropped  []*Relation // by this DROP or TRUNCATE
+	stepped  bool        // the statement gets Plan.Steps
+
 	// For SQL of the program itself (catalog.go):
 	own       int    // how deep it is nested
 	arguments []expr // of the inlined function
@@ -164,12 +166,11 @@ type cteScope struct {
 type scope struct {
 	parent *scope
 	items  []*rangeItem
-	merged []mergedColumn // of JOIN … USING
-	core   *grouping      // of the SELECT that the scope belongs to
-	beside *scope         // in FROM: the tables to the left, for LATERAL
-	used   bool           // a column was found here
-	bare   bool           // columns are printed without their table
-	clause string         // a clause that cannot contain aggregates, such as "WHERE"
+	core   *grouping // of the SELECT that the scope belongs to
+	beside *scope    // in FROM: the tables to the left, for LATERAL
+	used   bool      // a column was found here
+	bare   bool      // columns are printed without their table
+	clause string    // a clause that cannot contain aggregates, such as "WHERE"
 }
 
 // rangeItem is an item of FROM.
@@ -182,6 +183,7 @@ type rangeItem struct {
 	optional bool // an outer join may fill its columns with NULL
 	xmax     *rangeColumn
 	xmaxUsed bool
+	covered  bool         // a join has its columns: only qualified names find them here
 	whole    *rangeColumn // of a function: its result, which the item's name stands for
 }
 
@@ -194,23 +196,20 @@ type rangeColumn struct {
 	set        *setColumn
 	tableOID   uint32 // the column is tableoid
 	sql        string // what the column stands for, if the table does not have it
+	stands     expr   // the same as an expression
 	attribute  int16
-}
-
-// mergedColumn is a column of JOIN … USING. make returns a reference to it. It is nil for a column that was merged
-// into an earlier mergedColumn.
-type mergedColumn struct {
-	name  string
-	make  func(pos int) expr
-	left  *rangeColumn // left out of *
-	right *rangeColumn // left out of * and of later USINGs
 }
 
 // grouping collects the aggregates and columns of a SELECT, to check that each column is grouped or aggregated.
 type grouping struct {
-	aggregates int
-	inside     int // depth of aggregate calls
-	windows    map[string]*window
-	outer      []*columnRef // columns of this SELECT that its subqueries use
-	sets       *setRef      // of the select list's set-returning functions, while that is resolved
+	calls       []*call   // of aggregates and GROUPING
+	grouped     []expr    // expressions inside aggregates that must be grouped all the same
+	windowed    bool      // it calls a window function
+	levels      []*setRef // of set-returning functions: the arguments of each use the ones before
+	depth       int       // how many levels the arguments of the current call have used
+	listed      bool      // the select list is resolved: equal calls that follow mean the same set
+	inside      int       // depth of aggregate calls
+	windows     map[string]*window
+	outer       []*columnRef // columns of this SELECT that its subqueries use
+	setsAllowed bool         // the clause that is being resolved can call set-returning functions
 }

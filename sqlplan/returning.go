@@ -17,6 +17,7 @@ type notes struct {
 	parts []expr
 	// constant: they are the same for all rows, as in an INSERT.
 	constant bool
+	computed []expr // the values of the parts, if an earlier step has computed them
 }
 
 // returning resolves RETURNING. others are the tables in FROM or USING. unchanged reports whether a column still has its value
@@ -88,11 +89,7 @@ func (f *noteFinder) find(e expr) {
 
 // before reports whether an expression with a subquery must be computed before the change.
 func (f *noteFinder) before(e expr) bool {
-	refs := newReferences()
-	f.r.print(func(p *printer) {
-		p.refs = refs
-		p.expr(e)
-	})
+	refs := f.r.references(func(p *printer) { p.expr(e) })
 	reads := false
 	for item, inFrom := range refs.items {
 		reads = reads || slices.Contains(f.others, item) || inFrom && item.relation != nil && (item.relation == f.target.relation || item.relation.Kind == View)
@@ -111,7 +108,35 @@ func (f *noteFinder) before(e expr) bool {
 
 // note returns x as a call that also notes the parts for a row.
 func (n *notes) note(x, row expr) expr {
-	return &emitCall{node: *x.base(), name: "q_note", args: append([]expr{x, row}, n.parts...)}
+	return &emitCall{node: *x.base(), name: "q_note", args: append([]expr{x, row}, n.values()...)}
+}
+
+// values returns what is noted. Like from and inSets, it accepts nil.
+func (n *notes) values() []expr {
+	switch {
+	case n == nil:
+		return nil
+	case n.computed != nil:
+		return n.computed
+	}
+	return n.parts
+}
+
+// from returns the notes with values that an earlier step has computed.
+func (n *notes) from(computed []expr) *notes {
+	if n == nil {
+		return nil
+	}
+	return &notes{parts: n.parts, computed: computed}
+}
+
+// inSets returns the assignments of an UPDATE, of which the first also notes the parts.
+func (n *notes) inSets(sets []assignment, target *rangeItem) []assignment {
+	if n != nil {
+		sets = assignmentsOf(assignedValues(sets))
+		sets[0].x = n.note(sets[0].x, target.rowid())
+	}
+	return sets
 }
 
 // rowid returns the rowid of a table's row.
@@ -183,7 +208,7 @@ func (r *resolver) first(s *insertStatement, call func(x expr) expr) {
 	switch {
 	case s.source == nil:
 		r.unsupported(s.target.pos, "this RETURNING after DEFAULT VALUES")
-	case s.source.values != nil:
+	case s.source.values != nil && !r.stepped: // an earlier step may compute the rows
 		x := &s.source.values.rows[0][0]
 		*x = call(*x)
 	default:

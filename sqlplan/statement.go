@@ -110,6 +110,10 @@ func (p *parser) statement() statement {
 			return p.update(nil)
 		case "delete":
 			return p.delete(nil)
+		case "merge":
+			return p.merge(nil)
+		case "explain":
+			return p.explain()
 		case "create":
 			return p.create()
 		case "drop":
@@ -168,19 +172,20 @@ func (p *parser) statement() statement {
 // withStatement reads a statement that begins with WITH.
 func (p *parser) withStatement() statement {
 	w := p.with()
-	switch {
-	case p.is("insert"):
-		return p.insert(w)
-	case p.is("update"):
-		return p.update(w)
-	case p.is("delete"):
-		return p.delete(w)
+	if p.is("merge") {
+		return p.merge(w)
+	}
+	if s := p.changeAfter(w); s != nil {
+		return s
 	}
 	return p.selectStatement(p.queryAfterWith(w))
 }
 
 // plan resolves a statement and writes its SQL.
 func (r *resolver) plan(s statement) *Plan {
+	if w := detachWith(s); w != nil {
+		return r.planModifying(s, w)
+	}
 	switch x := s.(type) {
 	case nil:
 		return &Plan{Kind: Empty}
@@ -217,10 +222,11 @@ func (r *resolver) plan(s statement) *Plan {
 			}
 		}
 		plan := r.finish(kind, "SELECT", write)
+		var inner []*query
 		if locked != nil && r.err == nil {
-			locking = r.writeLocking(locking, locked, bounded)
+			locking, inner = r.writeLocking(locking, locked, bounded, nil)
 		}
-		if locking != nil && locking.Refused != "" && bounded.locking == nil {
+		if len(inner) > 0 || locking != nil && locking.Refused != "" && bounded.locking == nil {
 			r.pick(plan, write)
 		} else {
 			plan.Locking = locking
@@ -232,6 +238,10 @@ func (r *resolver) plan(s statement) *Plan {
 		return plan
 	case *insertStatement, *updateStatement, *deleteStatement:
 		return r.planChange(s)
+	case *mergeStatement:
+		return r.planMerge(x)
+	case *explainStatement:
+		return r.planExplain(x)
 	case *notifyStatement:
 		return r.planNotify(x)
 	case *truncate:
@@ -245,24 +255,19 @@ func (r *resolver) plan(s statement) *Plan {
 // planChange plans INSERT, UPDATE and DELETE.
 func (r *resolver) planChange(s statement) *Plan {
 	r.write = true
-	var cols []outColumn
-	var tag string
-	var returning []selectItem
-	switch x := s.(type) {
-	case *insertStatement:
-		cols, tag, returning = r.insert(x), "INSERT", x.returning
+	cols, tag := r.change(s)
+	if x, ok := s.(*insertStatement); ok {
 		r.oneRow = r.err == nil && len(r.reads) == 0 && (x.source == nil || x.source.values != nil && len(x.source.values.rows) == 1)
-	case *updateStatement:
-		cols, tag, returning = r.update(x), "UPDATE", x.returning
-	case *deleteStatement:
-		cols, tag, returning = r.delete(x), "DELETE", x.returning
 	}
 	r.noteDrawn()
 	write := func(p *printer) { p.change(s) }
 	plan := r.finish(Write, tag, write)
 	r.pick(plan, write)
 	plan.ScanOrder, plan.OneRow = r.scanOrder, r.oneRow
-	if returning != nil {
+	if x, ok := s.(*updateStatement); ok {
+		plan.Reordered = r.reordered(x)
+	}
+	if cols != nil {
 		plan.Columns = r.resultColumns(cols)
 	}
 	return plan

@@ -150,7 +150,7 @@ func init() {
 	for level := range byName {
 		byName[level] = atLevel(declared, feature.Level(level))
 	}
-	for _, table := range [][]internalFunction{operatorFunctions, arrayOperators, patternOperators, castFunctions(), releasedTimeOperators, timeOperators,
+	for _, table := range [][]internalFunction{operatorFunctions, arrayOperators, orderedSetFunctions, patternOperators, castFunctions(), releasedTimeOperators, timeOperators,
 		sqliteRandom, refusal, changeFunctions} {
 		for _, f := range table {
 			implement(f.name, f.args, f.strict, !f.volatile, f.code)
@@ -159,7 +159,7 @@ func init() {
 			}
 		}
 	}
-	for _, f := range slices.Concat(timeOperators, arrayOperators) {
+	for _, f := range slices.Concat(timeOperators, arrayOperators, orderedSetFunctions) {
 		implementedSince[f.name] = feature.ClockReset
 	}
 }

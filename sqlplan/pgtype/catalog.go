@@ -30,7 +30,6 @@ type catalogType struct {
 var catalogTypes = []catalogType{
 	{Int2Vector, 1006, -1, "int2vector", 0},
 	{RegProc, 1008, 4, "regproc", RegClass},
-	{27, 1010, 6, "tid", Text},
 	{XID, 1011, 4, "xid", OID},
 	{29, 1012, 4, "cid", OID},
 	{OIDVector, 1013, -1, "oidvector", 0},
@@ -106,7 +105,7 @@ func StoredAs(oid uint32) uint32 {
 		return OID
 	case 5069:
 		return Int8
-	case 27, 194, 269, 325, 869, 1033, 2275, 2277, 2279, 2281, 3220, 3361, 3402, 5017, 10029:
+	case 194, 269, 325, 869, 1033, 2275, 2277, 2279, 2281, 3220, 3361, 3402, 5017, 10029:
 		return Text
 	}
 	return oid
