@@ -41,6 +41,19 @@ func startClusterOn(t testing.TB, members int, fs func(i int) vfs.FS) *cluster {
 // startClusterWith is startClusterOn with other settings.
 func startClusterWith(t testing.TB, members int, fs func(i int) vfs.FS, tune func(*Config)) *cluster {
 	t.Helper()
+	c := launchCluster(t, members, fs, tune)
+	for _, n := range c.nodes {
+		if err := n.CatchUp(context.Background()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	c.awaitLevel(t)
+	return c
+}
+
+// launchCluster starts the nodes of a new cluster, and waits for nothing.
+func launchCluster(t testing.TB, members int, fs func(i int) vfs.FS, tune func(*Config)) *cluster {
+	t.Helper()
 	c := &cluster{dir: t.TempDir(), fs: fs, tune: tune}
 	var initial []raft.Member
 	var bound []listeners
@@ -55,12 +68,6 @@ func startClusterWith(t testing.TB, members int, fs func(i int) vfs.FS, tune fun
 		cfg.InitialCluster, cfg.PeerAdvertise = initial, m.Address
 		c.run(t, cfg, bound[i])
 	}
-	for _, n := range c.nodes {
-		if err := n.CatchUp(context.Background()); err != nil {
-			t.Fatal(err)
-		}
-	}
-	c.awaitLevel(t)
 	return c
 }
 

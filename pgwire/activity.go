@@ -23,6 +23,7 @@ type activity struct {
 	status      byte      // transactionStatus after the last message, 0 before the first
 	text        string    // of the last query
 	application string
+	copy        *copyProgress // nil: no COPY is running
 }
 
 // maxActivityText is PostgreSQL's default of track_activity_query_size.
@@ -50,6 +51,7 @@ func (a *activity) begins() {
 // ends records that it was executed.
 func (a *activity) ends(s *session) {
 	a.changed, a.status, a.application = time.Now(), s.transactionStatus(), s.env.applicationName
+	a.copy = nil
 	if a.status == 'I' && !s.inTransaction() {
 		a.transaction = time.Time{}
 	}

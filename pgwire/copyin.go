@@ -29,9 +29,9 @@ type copyIn struct {
 	left   int  // bytes of the current CopyData message that were not read
 	done   bool // CopyDone or CopyFail was read
 
-	rows  []copiedRow // not executed yet
-	bytes int
-	count int64 // inserted rows
+	rows     []copiedRow // not executed yet
+	bytes    int
+	progress *copyProgress
 }
 
 type copiedRow struct {
@@ -42,7 +42,7 @@ type copiedRow struct {
 
 // copyFrom executes COPY FROM, and returns the number of rows.
 func (s *session) copyFrom(p *portal) (int64, error) {
-	if p.env.readOnly {
+	if p.env.readOnly && !sqlplan.IsTemporary(p.plan.Copy.Relation) {
 		return 0, errcode.Newf(errcode.ReadOnlySQLTransaction, "cannot execute COPY FROM in a read-only transaction")
 	}
 	if err := s.runSteps(false); err != nil {
@@ -67,7 +67,8 @@ func (s *session) copyFrom(p *portal) (int64, error) {
 	}
 	x := p.plan.Copy
 	s.out = appendCopyResponse(s.out, 'G', x.Binary, len(x.Columns))
-	c := &copyIn{s: s, p: p}
+	c := &copyIn{s: s, p: p, progress: s.beginProgress("COPY FROM", p)}
+	defer s.endProgress()
 	c.reader = copydata.NewReader(&x.CopyFormat, x.Columns, s.server.MaxMessageBytes, c.read)
 	s.copying = true
 	defer func() { s.copying = false }()
@@ -75,7 +76,7 @@ func (s *session) copyFrom(p *portal) (int64, error) {
 	if late := c.skipMessage(); late != nil {
 		return 0, late
 	}
-	return c.count, err
+	return c.progress.rows.Load(), err
 }
 
 // run reads and executes all rows.
@@ -219,9 +220,11 @@ func (c *copyIn) tryExecute() error {
 	result, err := c.s.own.Execute(b)
 	if err == nil {
 		c.s.sequences.note([]value.Result{result})
-		if c.count += result.Affected; x.View {
-			c.count += int64(len(c.rows)) - result.Affected
+		if x.View {
+			result.Affected = int64(len(c.rows))
 		}
+		c.progress.rows.Add(result.Affected)
+		c.progress.excluded.Add(int64(len(c.rows)) - result.Affected)
 		return nil
 	}
 	var failed *sqlplan.RowError
@@ -291,6 +294,7 @@ func (c *copyIn) read() ([]byte, error) {
 		return nil, s.readError(err)
 	}
 	c.left -= n
+	c.progress.bytes.Add(int64(n))
 	return piece, nil
 }
 

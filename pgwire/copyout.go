@@ -15,13 +15,15 @@ import (
 
 // copyOut is what a portal needs for that.
 type copyOut struct {
-	header []byte // in binary format, it is in the message of the first row
-	text   []byte // of one value
+	header   []byte // in binary format, it is in the message of the first row
+	text     []byte // of one value
+	progress *copyProgress
 }
 
 // beginCopyOut sends what precedes the first row.
 func (s *session) beginCopyOut(p *portal) {
 	x := p.plan.Copy
+	p.copied.progress = s.beginProgress("COPY TO", p)
 	s.out = appendCopyResponse(s.out, 'H', x.Binary, len(x.Columns))
 	switch {
 	case x.Binary:
@@ -50,6 +52,7 @@ func appendCopyResponse(dst []byte, kind byte, isBinary bool, columns int) []byt
 func appendCopyRow(dst []byte, p *portal, row []value.Value) ([]byte, error) {
 	x, c := p.plan.Copy, &p.copied
 	dst, start := beginMessage(dst, 'd')
+	data := len(dst)
 	dst = append(dst, c.header...)
 	c.header = nil
 	if len(x.Columns) == 0 {
@@ -87,11 +90,14 @@ func appendCopyRow(dst []byte, p *portal, row []value.Value) ([]byte, error) {
 	if len(dst)-start > maxLargeMessageBytes {
 		return dst, errRowTooLong()
 	}
+	c.progress.rows.Add(1)
+	c.progress.bytes.Add(int64(len(dst) - data))
 	return endMessage(dst, start), nil
 }
 
 // endCopyOut sends what follows the last row.
 func (s *session) endCopyOut(p *portal) {
+	s.endProgress()
 	if p.plan.Copy.Binary {
 		out, start := beginMessage(s.out, 'd')
 		s.out = endMessage(copydata.AppendBinaryTrailer(append(out, p.copied.header...)), start)

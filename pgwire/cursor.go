@@ -15,13 +15,13 @@ import (
 // maxCursors limits the cursors of a session, each of which has a connection to SQLite.
 const maxCursors = 32
 
-// declareCursor executes DECLARE. d is the statement's portal.
-func (s *session) declareCursor(d *portal) error {
+// declareCursor executes DECLARE. d is the statement's portal. several: its query string has other statements.
+func (s *session) declareCursor(d *portal, several bool) error {
 	x := d.plan.Cursor
 	switch {
 	case s.portals[x.Name] != nil:
 		return errcode.Newf(errcode.DuplicateCursor, "cursor %q already exists", x.Name)
-	case s.block == nil && !x.Hold:
+	case s.block == nil && !x.Hold && !several:
 		return errcode.Newf(errcode.NoActiveSQLTransaction, "DECLARE CURSOR can only be used in transaction blocks")
 	case s.hasSnapshot() && x.Hold && s.own == nil && s.env.readOnly:
 		return errcode.Newf(errcode.FeatureNotSupported, "a cursor WITH HOLD in a transaction with a snapshot is not supported").
@@ -35,7 +35,7 @@ func (s *session) declareCursor(d *portal) error {
 	p := &portal{
 		types: d.types, params: d.params, env: s.env,
 		affected: countRows, bytes: max(d.bytes, portalBytes+len(x.Text)),
-		state: portalQueued, hold: x.Hold,
+		state: portalQueued, hold: x.Hold, origin: originOf(d), position: cursorPosition{scroll: x.Scroll},
 	}
 	if x.Binary {
 		p.formats = []formatCode{pgproto3.BinaryFormat}
@@ -49,6 +49,8 @@ func (s *session) declareCursor(d *portal) error {
 		return errcode.Newf(errcode.UndefinedParameter, "there is no parameter $%d", len(p.plan.Params))
 	case p.plan.Kind != sqlplan.Read:
 		return errcode.Newf(errcode.InvalidCursorDefinition, "DECLARE CURSOR must not contain data-modifying statements in WITH")
+	case p.plan.Locking != nil && x.Scroll == sqlplan.MustScroll:
+		return errcode.Newf(errcode.FeatureNotSupported, "DECLARE SCROLL CURSOR ... FOR UPDATE is not supported").WithDetail("Scrollable cursors must be READ ONLY.")
 	}
 	if err := s.openCursor(p); err != nil {
 		return err
@@ -65,7 +67,7 @@ func (s *session) declareCursor(d *portal) error {
 
 // openCursor starts a cursor's query.
 func (s *session) openCursor(p *portal) error {
-	if s.own != nil || s.needsTemporary(p.plan) || s.hasSnapshot() && s.needsOwn(false) {
+	if s.own != nil || p.plan.Locking != nil || s.needsTemporary(p.plan) || s.hasSnapshot() && s.needsOwn(false) {
 		if err := s.openOwn(); err != nil {
 			return err
 		}
@@ -108,55 +110,6 @@ func (s *session) cursor(name string) (*portal, error) {
 		return p, nil
 	}
 	return nil, errcode.Newf(errcode.InvalidCursorName, "cursor %q does not exist", name)
-}
-
-// fetch executes FETCH and MOVE. f is the statement's portal.
-func (s *session) fetch(f *portal) error {
-	x, move := f.plan.Cursor, f.plan.Tag == "MOVE"
-	p, err := s.cursor(x.Name)
-	if err != nil {
-		return err
-	}
-	if err := s.runSteps(false); err != nil {
-		return err
-	}
-	if p.state == portalNew {
-		p.state = portalQueued
-		if err := s.openCursor(p); err != nil {
-			return err
-		}
-	}
-	if p.view != nil {
-		p.view.SetContext(s.ctx)
-	}
-	if f.described && !move {
-		s.out = appendRowDescription(s.out, p.plan.Columns, p.formats)
-	}
-	formats := f.formats
-	if f.described {
-		formats = p.formats // BINARY affects only the simple protocol
-	}
-	count := int64(0)
-	for p.state == portalOpen && count < x.Count {
-		row, err := p.rows.Next()
-		if err != nil {
-			s.dropPortal(x.Name) // another FETCH must not look like the end of the rows
-			return err
-		}
-		if row == nil {
-			s.endCursor(p)
-			break
-		}
-		count++
-		if !move {
-			if err := s.sendRow(p, formats, row); err != nil {
-				s.dropPortal(x.Name)
-				return err
-			}
-		}
-	}
-	s.out = appendCommandComplete(s.out, f.plan.Tag, count)
-	return nil
 }
 
 // endCursor frees what a cursor needs to have rows.

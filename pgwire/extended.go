@@ -39,7 +39,7 @@ func (s *session) parse(body []byte) error {
 			message.ParameterOIDs[i] = 0 // as in PostgreSQL, both mean that the server decides
 		}
 	}
-	if err := s.addStatement(message.Name, message.Query, message.ParameterOIDs); err != nil {
+	if err := s.addStatement(message.Name, message.Query, message.ParameterOIDs, origin{time: s.activity.query}); err != nil {
 		s.countUnplanned(err)
 		return err
 	}
@@ -48,12 +48,12 @@ func (s *session) parse(body []byte) error {
 }
 
 // addStatement creates a prepared statement.
-func (s *session) addStatement(name, query string, types []uint32) error {
+func (s *session) addStatement(name, query string, types []uint32, o origin) error {
 	st, err := s.prepare(query, types)
 	if err != nil {
 		return err
 	}
-	st.name = name
+	st.name, st.origin = name, o
 	st.bytes = statementBytes + len(st.text)
 	s.memory += st.bytes
 	s.statements[name] = st
@@ -159,9 +159,10 @@ func (s *session) bind(body []byte) error {
 	p := &portal{
 		text: st.text, types: st.types, plan: st.plan, schema: st.schema,
 		params: params, env: s.env, formats: message.ResultFormatCodes,
-		affected: countRows,
-		bytes:    portalBytes + len(kept),
+		affected: countRows, origin: origin{time: s.activity.query},
+		bytes: portalBytes + len(kept),
 	}
+	st.uses++
 	s.portals[name] = p
 	s.memory += p.bytes
 	if err := s.checkMemory(); err != nil {

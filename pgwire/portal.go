@@ -31,6 +31,8 @@ type prepared struct {
 	path     sqlplan.SearchPath // likewise
 	style    pgtime.Style       // likewise
 	bytes    int                // included in session.memory
+	origin   origin
+	uses     int64 // by Bind and EXECUTE
 }
 
 // portal is a statement with its parameters. In the simple protocol too, each statement has one.
@@ -57,7 +59,9 @@ type portal struct {
 	kept   bool     // its transaction was committed
 	spared bool     // its block has failed, and ROLLBACK TO can follow
 
-	copied copyOut // COPY TO
+	origin   origin
+	position cursorPosition
+	copied   copyOut // COPY TO
 
 	state     portalState
 	inCommand bool // included in the current command
@@ -193,6 +197,7 @@ func (s *session) planText(text string, types []uint32) (string, *sqlplan.Plan, 
 		return "", nil, nil, errcode.Newf(errcode.SyntaxError, "wrong number of parameters for prepared statement %q", x.Name).
 			WithDetail("Expected %d parameters but got %d.", len(st.types), len(x.Args))
 	}
+	st.uses++
 	if len(x.Args) > 0 {
 		// By themselves the arguments have no columns. In the statement they would get its own.
 		options := s.env.options(types)
@@ -326,6 +331,12 @@ func (s *session) sessionValue(v sqlplan.SessionValue, env *environment) value.V
 		return s.server.activities()
 	case sqlplan.Locks:
 		return s.server.lockStates()
+	case sqlplan.Cursors:
+		return s.cursorRows()
+	case sqlplan.Statements:
+		return s.statementRows()
+	case sqlplan.Copies:
+		return s.server.copies()
 	case sqlplan.StartTime:
 		return s.server.startTime()
 	case sqlplan.Channels:

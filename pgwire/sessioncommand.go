@@ -96,11 +96,11 @@ func (s *session) sessionCommand(p *portal, several bool) error {
 	case sqlplan.Constraints:
 		err = s.setConstraints(plan.Constraints)
 	case sqlplan.Declare:
-		err = s.declareCursor(p)
+		err = s.declareCursor(p, several)
 	case sqlplan.CloseCursor:
 		err = s.closeCursor(plan.Cursor.Name)
 	case sqlplan.Prepare:
-		err = s.prepareCommand(plan.Prepared, p.text)
+		err = s.prepareCommand(p)
 	case sqlplan.Listen:
 		err = s.listen(plan)
 	case sqlplan.Deallocate:
@@ -195,12 +195,13 @@ func (s *session) transactionCommand(plan *sqlplan.Plan) (tag string, err error)
 	return tag, s.endWork(tag)
 }
 
-// prepareCommand executes PREPARE, whose text is given.
-func (s *session) prepareCommand(x *sqlplan.Prepared, text string) error {
+// prepareCommand executes PREPARE.
+func (s *session) prepareCommand(p *portal) error {
+	x := p.plan.Prepared
 	if err := s.checkNewStatement(x.Name); err != nil {
 		return err
 	}
-	return movePosition(s.addStatement(x.Name, x.Text, x.Types), utf8.RuneCountInString(text[:x.Offset]))
+	return movePosition(s.addStatement(x.Name, x.Text, x.Types, originOf(p)), utf8.RuneCountInString(p.text[:x.Offset]))
 }
 
 // deallocate executes DEALLOCATE. The name "" means all.

@@ -4,9 +4,11 @@ import (
 	"math"
 	"strconv"
 	"strings"
+
+	"github.com/quorate/quorate/internal/errcode"
 )
 
-// Cursor is the operand of DECLARE, FETCH, MOVE and CLOSE. Cursors only move forward.
+// Cursor is the operand of DECLARE, FETCH, MOVE and CLOSE.
 type Cursor struct {
 	Name string // "" for CLOSE ALL
 
@@ -14,22 +16,51 @@ type Cursor struct {
 	Text         string
 	Offset       int
 	Hold, Binary bool
+	Scroll       Scroll
 
-	// Count is the number of rows to FETCH or MOVE.
-	Count int64
+	// Direction and Count say where to FETCH or MOVE. A negative Count is backward, or from the end.
+	Direction Direction
+	Count     int64
 }
+
+// Scroll says whether a cursor can move back.
+type Scroll uint8
+
+// The options of DECLARE.
+const (
+	NoScroll  Scroll = iota
+	MayScroll        // none
+	MustScroll
+)
+
+// Direction is the kind of a FETCH or MOVE.
+type Direction uint8
+
+// The directions.
+const (
+	Sequential Direction = iota // Count rows
+	Relative                    // the row at a distance of Count
+	Absolute                    // the row with the number Count
+)
 
 // declare reads DECLARE name CURSOR FOR query.
 func (p *parser) declare() statement {
 	p.expect("declare")
-	x := &Cursor{Name: p.name()}
+	x := &Cursor{Name: p.name(), Scroll: MayScroll}
 	for p.err == nil && !p.is("cursor") {
 		switch {
 		case p.accept("binary"):
 			x.Binary = true
-		case p.accept("insensitive"), p.accept("asensitive"), p.accept2("no", "scroll"):
-		case p.is("scroll"):
-			p.unsupported(p.tok.pos, "a cursor with SCROLL").WithHint("Cursors only move forward.")
+		case p.accept("insensitive"), p.accept("asensitive"):
+		case p.is("scroll"), p.is("no"):
+			scroll := MustScroll
+			if p.accept("no") {
+				scroll = NoScroll
+			}
+			if p.expect("scroll"); x.Scroll != MayScroll && x.Scroll != scroll {
+				p.fail(p.last, errcode.InvalidCursorDefinition, "cannot specify both SCROLL and NO SCROLL")
+			}
+			x.Scroll = scroll
 		default:
 			p.unexpected()
 		}
@@ -41,7 +72,7 @@ func (p *parser) declare() statement {
 		p.accept2("without", "hold")
 	}
 	p.expect("for")
-	if !p.is("select") && !p.is("values") && !p.is("with") && !p.isOp("(") {
+	if !p.is("select") && !p.is("values") && !p.is("with") && !p.is("table") && !p.isOp("(") {
 		p.unexpected()
 	}
 	x.Text, x.Offset = p.rest()
@@ -55,27 +86,53 @@ func (p *parser) fetchCursor() statement {
 	x := &Cursor{Count: 1}
 	s.cursor = x
 	if next := p.peek().kind; next != tokEnd || p.tok.kind != tokWord {
-		forward := p.accept("forward")
-		switch {
-		case p.accept("next") && !forward:
-		case p.accept("all"):
-			x.Count = math.MaxInt64
-		case p.tok.kind == tokInt:
-			n, err := strconv.ParseInt(p.tok.text, 10, 32)
-			if err != nil || n == 0 {
-				p.unsupported(p.tok.pos, "%s %s", s.tag, p.tok.text)
-			}
-			x.Count = n
-			p.advance()
-		case p.is("prior"), p.is("first"), p.is("last"), p.is("absolute"), p.is("relative"), p.is("backward"), p.isOp("-"):
-			p.unsupported(p.tok.pos, "%s %s", s.tag, strings.ToUpper(p.tok.text)).WithHint("Cursors only move forward.")
-		}
+		p.direction(x)
 		if !p.accept("from") {
 			p.accept("in")
 		}
 	}
 	x.Name = p.name()
 	return s
+}
+
+// direction reads where to FETCH or MOVE.
+func (p *parser) direction(x *Cursor) {
+	switch {
+	case p.accept("next"):
+	case p.accept("prior"):
+		x.Count = -1
+	case p.accept("first"):
+		x.Direction = Absolute
+	case p.accept("last"):
+		x.Direction, x.Count = Absolute, -1
+	case p.accept("absolute"):
+		x.Direction, x.Count = Absolute, p.fetchCount()
+	case p.accept("relative"):
+		x.Direction, x.Count = Relative, p.fetchCount()
+	default:
+		if !p.accept("forward") && p.accept("backward") {
+			x.Count = -1
+		}
+		if p.accept("all") {
+			x.Count *= math.MaxInt64
+		} else if p.tok.kind == tokInt || p.isOp("-") || p.isOp("+") {
+			x.Count *= p.fetchCount()
+		}
+	}
+}
+
+// fetchCount reads an integer with its sign.
+func (p *parser) fetchCount() int64 {
+	sign := int64(1)
+	if !p.acceptOp("+") && p.acceptOp("-") {
+		sign = -1
+	}
+	n, err := strconv.ParseInt(p.tok.text, 10, 32)
+	if p.tok.kind != tokInt || err != nil {
+		p.unexpected()
+	}
+	p.advance()
+	return sign * n
 }
 
 // closeCursor reads CLOSE.

@@ -138,6 +138,10 @@ const (
 	Activity
 	Locks
 	StartTime
+	// Cursors and Statements are the session's portals and prepared statements, and Copies the running COPYs of this node, like Activity.
+	Cursors
+	Statements
+	Copies
 	// Channels are those to which the session listens, as an array. Statements that write cannot use them.
 	Channels
 	// Notifier is the process id of the session, for notifications.

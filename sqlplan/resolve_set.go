@@ -36,9 +36,12 @@ var sessionTables = map[string]struct {
 	value   SessionValue
 	columns string
 }{
-	"quorate_settings": {Settings, "name setting description changeable"},
-	"quorate_activity": {Activity, "pid usename application_name client_addr client_port backend_start xact_start query_start state_change wait_event_type wait_event state query datid datname"},
-	"quorate_locks":    {Locks, "pid locktype relation classid objid objsubid mode granted blockers"},
+	"quorate_settings":   {Settings, "name setting description changeable"},
+	"quorate_activity":   {Activity, "pid usename application_name client_addr client_port backend_start xact_start query_start state_change wait_event_type wait_event state query datid datname"},
+	"quorate_locks":      {Locks, "pid locktype relation classid objid objsubid mode granted blockers"},
+	"quorate_cursors":    {Cursors, "name statement holdable is_binary scrollable created"},
+	"quorate_statements": {Statements, "name statement created types from_sql uses"},
+	"quorate_copies":     {Copies, "pid relid command bytes tuples skipped"},
 }
 
 // arraySets are functions that return the elements of another function's array.

@@ -122,7 +122,7 @@ func (r *resolver) session(pos int, which SessionValue) expr {
 	}
 	local := false
 	switch which {
-	case BackendPID, InRecovery, Settings, Channels, Activity, Locks, StartTime:
+	case BackendPID, InRecovery, Settings, Channels, Activity, Locks, Cursors, Statements, Copies, StartTime:
 		local = true
 	}
 	r.local = r.local || local
@@ -146,6 +146,7 @@ var sessionNames = map[SessionValue]string{
 	Settings: "a setting of the session", Notifier: "the process id",
 	TransactionID: "the transaction's id",
 	Channels:      "the session's channels", Activity: "the node's sessions", Locks: "the node's locks", StartTime: "the node's start time",
+	Cursors: "the session's cursors", Statements: "the session's statements", Copies: "the progress of COPY",
 	SequenceNumbers: "currval()",
 }
 
@@ -153,6 +154,7 @@ var sessionTypes = map[SessionValue]uint32{
 	CurrentUser: pgtype.Name, TimeZone: pgtype.Text, ApplicationName: pgtype.Text,
 	BackendPID: pgtype.Int4, InRecovery: pgtype.Bool, Settings: pgtype.Text, Notifier: pgtype.Int4, Channels: pgtype.ArrayOf(pgtype.Text),
 	TransactionID: pgtype.Text, Activity: pgtype.Text, Locks: pgtype.Text, StartTime: pgtype.Timestamptz,
+	Cursors: pgtype.Text, Statements: pgtype.Text, Copies: pgtype.Text,
 	SequenceNumbers: pgtype.Text,
 }
 
