@@ -244,15 +244,19 @@ func mayBeRow(e expr) bool {
 
 // setInList resolves a set-returning function in a select list: it joins the SELECT's tables. Several columns become a row.
 func (r *resolver) setInList(x *call, sc *scope) (expr, bool) {
-	if sc == nil || sc.core == nil || !sc.core.setsAllowed || sc.clause != "" && sc.clause != "GROUP BY" {
+	if sc == nil || sc.core == nil || !sc.core.setsAllowed || sc.clause != "" && sc.clause != "GROUP BY" ||
+		sc.core.current == (nameAt{x.pos, x.name}) { // setParts resolves it as the call that returns the array
 		return nil, false
 	}
-	before := sc.core.depth
-	sc.core.depth = 0
-	defer func() { sc.core.depth = max(sc.core.depth, before) }()
+	before, around := sc.core.depth, sc.core.current
+	sc.core.depth, sc.core.current = 0, nameAt{x.pos, x.name}
+	defer func() { sc.core.depth, sc.core.current = max(sc.core.depth, before), around }()
 	parts, lists, ok := r.setParts(x, sc, false)
 	if !ok {
 		return nil, false
+	}
+	if x.over != nil || x.filter != nil || x.distinct {
+		r.fail(x.pos, errcode.WrongObjectType, "%s is not a window function nor an aggregate function", x.name)
 	}
 	if r.err == nil && sc.core.inside > 0 {
 		r.fail(x.pos, errcode.FeatureNotSupported, "aggregate function calls cannot contain set-returning function calls")

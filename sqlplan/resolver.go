@@ -209,6 +209,7 @@ type grouping struct {
 	windowed    bool      // it calls a window function
 	levels      []*setRef // of set-returning functions: the arguments of each use the ones before
 	depth       int       // how many levels the arguments of the current call have used
+	current     nameAt    // that call
 	listed      bool      // the select list is resolved: equal calls that follow mean the same set
 	inside      int       // depth of aggregate calls
 	windows     map[string]*window
