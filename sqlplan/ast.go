@@ -155,6 +155,7 @@ type (
 		name     string
 		args     []expr
 		star     bool // count(*)
+		variadic bool // the last argument follows VARIADIC
 		distinct bool
 		order    []orderItem
 		within   bool // order is that of WITHIN GROUP

@@ -234,6 +234,7 @@ func (r *resolver) newTable(s *createTable) *newTable {
 		if pgtype.ElementOf(d.typ.OID) != 0 {
 			r.needsArrays(d.pos)
 		}
+		r.knowsType(d.pos, d.typ)
 		t.relation.Columns = append(t.relation.Columns, Column{Name: d.name, Type: d.typ})
 	}
 	t.primaryKey()

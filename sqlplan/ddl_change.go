@@ -289,6 +289,7 @@ func (r *resolver) addColumn(rel *Relation, a *alterAction) *Plan {
 	}
 	next := copyOf(rel)
 	next.Columns = append(next.Columns, Column{Name: d.name, Type: d.typ})
+	r.knowsType(d.pos, d.typ)
 	r.chooseForms(next, []columnDef{*d}, nil)
 	t := &newTable{r: r, def: &createTable{}, relation: next}
 	t.scope = &scope{items: []*rangeItem{relationItem(next, rel.Name)}, clause: "check constraints", bare: true}

@@ -26,7 +26,7 @@ func (r *resolver) isDecimal(e expr) bool {
 
 // literal returns a number that the parser has read in the form of the feature level.
 func (r *resolver) literal(x *constant) expr {
-	if r.hasDecimals() || x.typ.OID != pgtype.Numeric || x.val.Kind() != value.Text {
+	if !r.knowsType(x.pos, x.typ) || r.hasDecimals() || x.typ.OID != pgtype.Numeric || x.val.Kind() != value.Text {
 		return x
 	}
 	v, err := pgtype.Inexact(pgtype.Numeric, x.val)

@@ -6,6 +6,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/quorate/quorate/internal/errcode"
+	"github.com/quorate/quorate/sqlplan/pgfunc"
 )
 
 // unescape reads an E'…' string from its opening quote (PostgreSQL manual, section 4.1.2.2). It returns the value and
@@ -83,7 +84,11 @@ func (l *lexer) unicodeEscape(b *strings.Builder, i int) (int, *errcode.Error) {
 		}
 	}
 	if r <= 0 || r > utf8.MaxRune {
-		return 0, l.fail(i, errcode.SyntaxError, "invalid Unicode escape at or near \"%s\"", clip(l.src[i:])).
+		code := errcode.SyntaxError
+		if end == i {
+			code = errcode.InvalidEscapeSequence
+		}
+		return 0, l.fail(i, code, "invalid Unicode escape at or near \"%s\"", clip(l.src[i:])).
 			WithHint(`Unicode escapes must be \uXXXX or \UXXXXXXXX.`)
 	}
 	b.WriteRune(r)
@@ -129,4 +134,33 @@ func (l *lexer) digits(i, most int, base int64) (n int, value int64) {
 		n++
 	}
 	return n, value
+}
+
+// unicodeToken reads U&'…' or U&"…", and UESCAPE after it (section 4.1.2.3).
+func (l *lexer) unicodeToken(start int) (token, *errcode.Error) {
+	open := start + len("U&")
+	l.at = open
+	t, err := l.next()
+	if err != nil {
+		return t, err
+	}
+	if t.kind == tokQuoted { // it is truncated when the escapes are replaced
+		t.text, _, _ = unquote(l.src, open, '"')
+	}
+	escape, ahead := byte('\\'), *l
+	if ahead.skipBlank() == nil && strings.EqualFold(l.src[ahead.at:min(ahead.at+len("uescape"), len(l.src))], "uescape") && !isIdentifierPart(l.byteAt(ahead.at+len("uescape"))) {
+		l.at = ahead.at + len("uescape")
+		if l.skipBlank() != nil || l.byteAt(l.at) != '\'' || l.byteAt(l.at+2) != '\'' || strings.IndexByte("0123456789abcdefABCDEF+'\" \t\r\n", l.src[l.at+1]) >= 0 {
+			return t, l.fail(l.at, errcode.SyntaxError, "invalid Unicode escape character")
+		}
+		escape, l.at = l.src[l.at+1], l.at+3
+	}
+	text, bad := pgfunc.Unescape(t.text, escape, "+")
+	if bad != nil {
+		return t, l.fail(start, errcode.SyntaxError, "%s", asError(bad).Message)
+	}
+	if t.kind == tokQuoted {
+		text = clipIdentifier(text)
+	}
+	return token{t.kind, start, l.at, text}, nil
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // builtIn are the extensions whose functions exist without them.
-var builtIn = []string{"plpgsql", "pgcrypto", "uuid-ossp"}
+var builtIn = []string{"plpgsql", "pgcrypto", "uuid-ossp", "citext"}
 
 // extension is CREATE, ALTER, DROP or COMMENT ON EXTENSION. Nothing is stored about extensions.
 type extension struct {

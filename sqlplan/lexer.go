@@ -15,7 +15,7 @@ const (
 	tokWord             // an unquoted identifier or key word; text is in lower case
 	tokQuoted           // a "quoted" identifier; text is its name
 	tokString           // a string constant in any quoting; text is its value
-	tokBlob             // x'1f' in SQLite's SQL; text is the digits
+	tokBlob             // x'1f' or b'01', in SQLite's SQL a BLOB; text is the digits
 	tokInt              // digits
 	tokNumber           // digits with a decimal point or an exponent
 	tokParam            // $n; text is the digits
@@ -161,18 +161,13 @@ func (l *lexer) word(start int) (token, *errcode.Error) {
 			t.text = strings.TrimRight(t.text, " ")
 			return t, err
 		case 'b', 'B', 'x', 'X':
-			if l.stored {
-				t, err := l.stringToken(start, start+1, false)
-				t.kind = tokBlob
-				return t, err
-			}
-			return token{}, l.fail(start, errcode.FeatureNotSupported, "bit string constants are not supported").
-				WithHint(`Write a bytea constant as '\x1f'::bytea.`)
+			t, err := l.stringToken(start, start+1, false)
+			t.kind = tokBlob
+			return t, err
 		}
 	}
 	if c := l.src[start]; (c == 'u' || c == 'U') && l.byteAt(start+1) == '&' && (l.byteAt(start+2) == '\'' || l.byteAt(start+2) == '"') {
-		return token{}, l.fail(start, errcode.FeatureNotSupported, "U& strings and identifiers are not supported").
-			WithHint(`Write the characters themselves, or E'\u00e4'.`)
+		return l.unicodeToken(start)
 	}
 	i, upper := start, false
 	for i < len(l.src) && isIdentifierPart(l.src[i]) {

@@ -25,10 +25,13 @@ func (p *parser) call(pos int, name string) expr {
 		if !c.distinct {
 			p.accept("all")
 		}
-		if p.is("variadic") {
-			p.unsupported(p.tok.pos, "VARIADIC")
-		}
-		c.args = p.exprList()
+		c.args = commaList(p, func() expr {
+			if c.variadic {
+				p.unexpected()
+			}
+			c.variadic = p.accept("variadic")
+			return p.expr()
+		})
 		if p.isOp("=>") || p.isOp(":=") {
 			p.unsupported(p.tok.pos, "named notation in a function call")
 		}
@@ -247,11 +250,13 @@ func (p *parser) substring(pos int) expr {
 	case p.accept("for"):
 		one := &constant{node: node{pos, pgtype.Of(pgtype.Int4)}, val: value.Int(1)}
 		c.args = append(c.args, one, p.expr())
-		if p.is("from") {
-			p.unsupported(p.tok.pos, "SUBSTRING with FOR before FROM")
+		if p.accept("from") {
+			c.args[1] = p.expr()
 		}
-	case p.is("similar"):
-		p.unsupported(p.tok.pos, "SUBSTRING with SIMILAR")
+	case p.accept("similar"):
+		c.args = append(c.args, p.expr())
+		p.expect("escape")
+		c.args = append(c.args, p.expr())
 	default:
 		for p.acceptOp(",") {
 			c.args = append(c.args, p.expr())

@@ -83,8 +83,12 @@ func (p *parser) infixPrecedence() int {
 			return precAnd
 		case "is", "isnull", "notnull":
 			return precIs
-		case "between", "in", "like", "ilike", "similar":
+		case "between", "in", "like", "ilike":
 			return precIn
+		case "similar":
+			if p.peek().is("to") {
+				return precIn
+			}
 		case "not":
 			switch n := p.peek(); {
 			case n.is("between"), n.is("in"), n.is("like"), n.is("ilike"), n.is("similar"):
@@ -115,9 +119,7 @@ func (p *parser) infix(left expr, prec int) expr {
 				p.term()
 			}
 			p.advance()
-			if c := p.bitCast(left, pos); c != nil {
-				return c
-			}
+
 			return &cast{node: node{pos: pos}, x: left, to: p.castType()}
 		case "[":
 			p.term()
@@ -168,8 +170,7 @@ func (p *parser) infix(left expr, prec int) expr {
 	case "in":
 		return p.in(left, not, pos)
 	case "similar":
-		p.unsupported(pos, "SIMILAR TO").WithHint("Use LIKE or ~.")
-		return left
+		return p.similar(left, not, pos)
 	default: // like, ilike
 		p.advance()
 		l := &like{node: node{pos: pos}, x: left, not: not, fold: word == "ilike"}
@@ -298,6 +299,9 @@ func (p *parser) prefix() expr {
 		}
 		return &constant{node: node{t.pos, pgtype.Of(pgtype.Unknown)}, val: value.String(t.text)}
 	case tokBlob:
+		if !p.stored {
+			return p.bitString()
+		}
 		p.advance()
 		b, _ := hex.DecodeString(t.text) // SQLite has checked it
 		return &constant{node: node{t.pos, pgtype.Of(pgtype.Bytea)}, val: value.BlobBytes(b)}
@@ -340,10 +344,10 @@ func (p *parser) prefix() expr {
 			p.advance()
 			p.term()
 			return &unary{node: at, op: "+", x: p.exprAbove(precUnary)}
-		case "~":
+		case "~", "@", "|/", "||/":
 			p.term()
 			p.advance()
-			return &unary{node: at, op: "~", x: p.exprAbove(precOther)}
+			return &unary{node: at, op: t.text, x: p.exprAbove(precOther)}
 		}
 	case tokQuoted:
 		return p.reference()
@@ -392,6 +396,9 @@ func (p *parser) parenthesis() expr {
 	}
 	list := p.exprList()
 	p.expectOp(")")
+	if p.is("overlaps") && p.peek().isOp("(") {
+		return p.overlaps(pos, list)
+	}
 	if len(list) == 1 {
 		return p.selections(list[0])
 	}
@@ -452,8 +459,8 @@ func (p *parser) keywordExpr() expr {
 func (p *parser) currentTime() expr {
 	c := &call{node: node{pos: p.tok.pos}, name: p.tok.text, keyword: true}
 	p.advance()
-	if p.isOp("(") {
-		p.unsupported(p.tok.pos, "a precision of %s", strings.ToUpper(c.name))
+	if oid := currentTypes[c.name]; oid != 0 && p.isOp("(") {
+		return &cast{node: c.node, x: c, to: p.typeModifier(pgtype.Of(oid), c.pos)}
 	}
 	return c
 }

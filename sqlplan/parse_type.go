@@ -39,6 +39,9 @@ func (p *parser) scalarType(byName func(string) (uint32, bool)) pgtype.Type {
 		p.stop(p.fail(pos, errcode.UndefinedObject, "type \"%s\" does not exist", name))
 	}
 	oid, ok := p.typeNamed(name, quoted, schema, byName)
+	if !ok && missingType(name) != "" {
+		p.unsupported(pos, "the type %s", name).WithHint("%s", missingType(name))
+	}
 	if !ok || oid == pgtype.Unknown || oid == pgtype.Any || oid == pgtype.Void {
 		p.stop(p.fail(pos, errcode.UndefinedObject, "type \"%s\" does not exist", name))
 		return pgtype.Type{}
@@ -48,6 +51,8 @@ func (p *parser) scalarType(byName func(string) (uint32, bool)) pgtype.Type {
 		t = p.typeModifier(t, pos)
 	} else if name == "character" || name == "char" || name == "nchar" {
 		t.Mod = pgtype.LengthMod(1)
+	} else if name == "bit" && !quoted && p.tok.kind != tokString {
+		t.Mod = 1
 	}
 	if oid == pgtype.Time || oid == pgtype.Timestamp {
 		t = p.timeZoneWords(t)
@@ -64,6 +69,10 @@ func (p *parser) typeWords(name string) string {
 	case "double":
 		p.expect("precision")
 		return "double precision"
+	case "bit":
+		if p.accept("varying") {
+			return "bit varying"
+		}
 	case "national":
 		if !p.accept("character") {
 			p.expect("char")
@@ -79,13 +88,12 @@ func (p *parser) typeWords(name string) string {
 // timeZoneWords reads WITH TIME ZONE or WITHOUT TIME ZONE after timestamp or time.
 func (p *parser) timeZoneWords(t pgtype.Type) pgtype.Type {
 	if p.is("with") && p.peek().is("time") {
-		pos := p.tok.pos
-		p.advance()
-		p.expect("time", "zone")
+		p.expect("with", "time", "zone")
 		if t.OID == pgtype.Time {
-			p.unsupported(pos, "time with time zone")
+			t.OID = pgtype.Timetz
+		} else {
+			t.OID = pgtype.Timestamptz
 		}
-		t.OID = pgtype.Timestamptz
 	} else if p.is("without") && p.peek().is("time") {
 		p.advance()
 		p.expect("time", "zone")
@@ -112,6 +120,13 @@ func (p *parser) typeModifier(t pgtype.Type, pos int) pgtype.Type {
 	}
 	p.expectOp(")")
 	if p.err != nil {
+		return t
+	}
+	if d := pgtype.Defined(t.OID); d != nil && d.Modifier != nil && !two {
+		var err error
+		if t.Mod, err = d.Modifier(first); err != nil {
+			p.stop(asError(err).At(position(p.src, pos)))
+		}
 		return t
 	}
 	switch t.OID {
@@ -164,13 +179,13 @@ func (p *parser) typedLiteral() expr {
 		return nil
 	}
 	next := p.peek()
-	words := next.kind == tokWord && (t.text == "double" && next.text == "precision" ||
+	words := next.kind == tokWord && (t.text == "double" && next.text == "precision" || next.text == "varying" && (t.text == "bit" || t.text == "character") ||
 		(t.text == "timestamp" || t.text == "time") && (next.text == "with" || next.text == "without"))
 	modified := next.isOp("(") && p.modifiedLiteral()
 	if next.kind != tokString && !words && !modified {
 		return nil
 	}
-	if _, known := p.typeNamed(t.text, t.kind == tokQuoted, "", pgtype.ByName); !known && !words {
+	if _, known := p.typeNamed(t.text, t.kind == tokQuoted, "", pgtype.ByName); !known && !words && missingType(t.text) == "" {
 		return nil
 	}
 	to := p.typeName()

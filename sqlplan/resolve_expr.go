@@ -171,6 +171,15 @@ func (r *resolver) prefix(x *unary) expr {
 		x.typ = boolType()
 		return x
 	}
+	if name := prefixFunctions[x.op]; name != "" {
+		if x.op != "@" && numberRank(x.x.base().typ.OID) > 0 {
+			x.x = r.toFloat(x.x)
+		}
+		return r.call(&call{node: node{pos: x.pos}, name: name, args: []expr{x.x}}, nil)
+	}
+	if e := r.declaredOperator(x.pos, x.op, x.x); e != nil {
+		return e
+	}
 	t := x.x.base().typ
 	if t.OID == pgtype.Unknown {
 		x.x = r.coerce(x.x, pgtype.Of(pgtype.Float8), implicit)
@@ -189,6 +198,9 @@ func (r *resolver) prefix(x *unary) expr {
 	x.typ = pgtype.Type{OID: t.OID, Mod: -1}
 	if x.op == "-" && r.isDecimal(x) {
 		return &emitCall{node: x.node, name: "q_decimal_neg", args: []expr{x.x}}
+	}
+	if x.op == "-" && isFloat(t.OID) && r.hasTimes() { // SQLite subtracts from 0, which loses the sign of a zero
+		return &emitCall{node: x.node, name: r.timeFunction("q_neg"), args: []expr{x.x}}
 	}
 	if x.op == "-" && isInteger(t.OID) {
 		return &emitCall{node: node{x.pos, x.typ}, name: "q_neg", args: []expr{x.x}}
@@ -271,7 +283,12 @@ func (r *resolver) inQuery(x *in, sc *scope) expr {
 func (r *resolver) like(x *like, sc *scope) expr {
 	x.x, x.pattern = r.expr(x.x, sc), r.expr(x.pattern, sc)
 	if x.escape != nil {
-		x.escape = r.coerce(r.expr(x.escape, sc), pgtype.Of(pgtype.Text), implicit)
+		x.escape = r.expr(x.escape, sc)
+	}
+	r.likeBytes(x)
+	x.fold = x.fold || x.x.base().typ.OID == pgtype.CIText
+	if x.escape != nil {
+		x.escape = r.coerce(x.escape, pgtype.Of(pgtype.Text), implicit)
 	}
 	if r.err != nil {
 		return x
@@ -318,7 +335,7 @@ func (x *like) ranged() expr {
 // textOperand checks that one side of a text operator is text.
 func (r *resolver) textOperand(e, other expr, op string, pos int, left bool) expr {
 	t := e.base().typ
-	if t.OID == pgtype.Unknown {
+	if t.OID == pgtype.Unknown || t.OID == pgtype.CIText {
 		return r.coerce(e, pgtype.Of(pgtype.Text), implicit)
 	}
 	if t.OID != 0 && !isText(t.OID) {
@@ -328,7 +345,7 @@ func (r *resolver) textOperand(e, other expr, op string, pos int, left bool) exp
 		}
 		r.noOperator(pos, op, l, rt)
 	}
-	if n, ok := t.Length(); ok && t.OID == pgtype.BPChar { // trailing blanks are significant here
+	if n, ok := t.Length(); ok && t.OID == pgtype.BPChar && left { // trailing blanks are significant here
 		return &emitCall{node: node{e.base().pos, pgtype.Of(pgtype.Text)}, name: "q_rpad", args: []expr{e, integer(pos, int64(n))}}
 	}
 	return e
@@ -571,7 +588,7 @@ func (r *resolver) cast(x *cast, sc *scope) expr {
 	if pgtype.IsReg(x.to.OID) {
 		return r.castToReg(x, inner)
 	}
-	if x.to.OID == pgtype.Char && inner.base().typ.OID == pgtype.Int4 { // q_cast_char would give the first digit
+	if x.to.OID == pgtype.Char && inner.base().typ.OID == pgtype.Int4 && !r.hasTimes() { // q_cast_char would give the first digit
 		r.unsupported(x.pos, "a cast of integer to \"char\"").WithHint("Use chr().")
 		return x
 	}

@@ -15,6 +15,9 @@ func (r *resolver) binary(x *binary) expr {
 	if r.err != nil {
 		return x
 	}
+	if e := r.declaredOperator(x.pos, x.op, x.l, x.r); e != nil {
+		return e
+	}
 	if e := r.jsonOperator(x); e != nil {
 		return e
 	}
@@ -164,8 +167,8 @@ func (r *resolver) chooseArithmetic(x *binary) expr {
 		return emit("q_numeric_" + operatorNames[x.op])
 	case isFloat(t):
 		x.l, x.r = r.toFloat(x.l), r.toFloat(x.r)
-		if x.op == "/" {
-			return r.roundFloat(emit("q_div"))
+		if x.op == "/" || r.hasTimes() {
+			return r.roundFloat(emit(r.timeFunction("q_" + operatorNames[x.op])))
 		}
 		return r.roundFloat(x)
 	case x.op == "/" || x.op == "%":
@@ -234,6 +237,20 @@ func bits(e expr) int {
 // timeArithmetic resolves arithmetic on dates, times and intervals.
 func (r *resolver) timeArithmetic(x *binary) expr {
 	l, rt := x.l.base().typ.OID, x.r.base().typ.OID
+	if x.op == "*" || x.op == "/" {
+		for _, e := range []*expr{&x.l, &x.r} {
+			switch (*e).base().typ.OID {
+			case pgtype.Unknown:
+				*e = r.toFloat(*e)
+			case pgtype.Time:
+				*e = r.coerce(*e, pgtype.Of(pgtype.Interval), implicit)
+			}
+		}
+		l, rt = x.l.base().typ.OID, x.r.base().typ.OID
+	}
+	if rt == pgtype.Time && (timeRank(l) > 1 || x.op == "-" && (l == pgtype.Date || l == pgtype.Interval)) {
+		x.r = r.coerce(x.r, pgtype.Of(pgtype.Interval), implicit)
+	}
 	if l == pgtype.Unknown && x.op == "-" {
 		x.l = r.coerce(x.l, pgtype.Of(rt), implicit)
 	} else if l == pgtype.Unknown {
@@ -288,9 +305,8 @@ func (r *resolver) timeArithmetic(x *binary) expr {
 	if x.op == "*" && rt == pgtype.Interval && numberRank(l) > 0 {
 		return emit("q_interval_mul", pgtype.Interval, x.r, r.toFloat(x.l))
 	}
-	if l == pgtype.Interval || rt == pgtype.Interval || l == pgtype.Time || rt == pgtype.Time {
-		r.unsupported(x.pos, "%s %s %s", operandName(x.l.base().typ), x.op, operandName(x.r.base().typ))
-		return x
+	if l == pgtype.Time && rt == pgtype.Time && x.op == "+" {
+		r.fail(x.pos, errcode.AmbiguousFunction, "operator is not unique: time without time zone + time without time zone")
 	}
 	r.noOperator(x.pos, x.op, x.l.base().typ, x.r.base().typ)
 	return x
@@ -364,11 +380,7 @@ func (r *resolver) concat(x *binary) expr {
 		}
 		return joined
 	}
-	if l.OID == pgtype.Bytea || rt.OID == pgtype.Bytea {
-		r.unsupported(x.pos, "%s || %s", formatType(l), formatType(rt))
-		return x
-	}
-	if !pgtype.IsString(l.OID) && !pgtype.IsString(rt.OID) {
+	if pgtype.CastOf(l.OID, pgtype.Text) < implicit && pgtype.CastOf(rt.OID, pgtype.Text) < implicit {
 		r.noOperator(x.pos, "||", l, rt)
 		return x
 	}
@@ -459,12 +471,14 @@ func repeatable(e expr) bool {
 }
 
 func (r *resolver) regexp(x *binary) expr {
+	fold := strings.HasSuffix(x.op, "*") || x.l.base().typ.OID == pgtype.CIText
 	x.l = r.textOperand(x.l, x.r, x.op, x.pos, true)
 	x.r = r.textOperand(x.r, x.l, x.op, x.pos, false)
 	name := "regexp"
-	if strings.HasSuffix(x.op, "*") {
+	if fold {
 		name = "q_iregexp"
 	}
+	name = r.timeFunction(name)
 	var e expr = &emitCall{node: node{x.pos, boolType()}, name: name, args: []expr{x.r, x.l}}
 	if x.op[0] == '!' {
 		e = &unary{node: node{x.pos, boolType()}, op: "NOT", x: e}

@@ -328,7 +328,7 @@ func widest(number uint32) uint32 {
 // not shows NOT. The negated operators are stored as NOT with a function.
 func (d *shower) not(e expr) shown {
 	if c, ok := e.(*call); ok && len(c.args) == 2 {
-		if op := patternOperators[c.name]; op != "" {
+		if op := patternOperators[pgfunc.Released(c.name)]; op != "" {
 			return d.binary("!"+op, c.args[1], c.args[0])
 		}
 	}

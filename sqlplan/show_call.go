@@ -80,6 +80,9 @@ func (d *shower) syntax(x *call, as uint32) (out shown, ok bool) {
 	if o, ok := shownJSONOperators()[x.name]; ok && len(x.args) == 2 {
 		return d.jsonOperator(o, x.args[0], x.args[1]), true
 	}
+	if f := pgfunc.OperatorOf(x.name); f != nil && len(f.Args) == len(x.args) {
+		return d.declaredOperator(f, x.args), true
+	}
 	if out, ok := d.arraySyntax(x); ok {
 		return out, true
 	}

@@ -2,6 +2,7 @@ package pgfunc
 
 import (
 	"math"
+	"slices"
 	"strconv"
 
 	"github.com/quorate/quorate/internal/errcode"
@@ -64,9 +65,26 @@ func splitTyped(args []value.Value) (values, oids []value.Value, e *pgtype.Encod
 	if len(args)%2 == 0 {
 		return nil, nil, nil, errcode.Newf(errcode.InternalError, "a function was called without the types of its arguments")
 	}
-	n := len(args) / 2
+	if values, oids, err = spreadTyped(args); err != nil {
+		return nil, nil, nil, err
+	}
 	loc, err := pgtype.LoadLocation(args[len(args)-1].Text())
-	return args[:n], args[n : 2*n], &pgtype.Encoding{Location: loc, ExtraFloatDigits: 1}, err
+	return values, oids, &pgtype.Encoding{Location: loc, ExtraFloatDigits: 1}, err
+}
+
+// spreadTyped splits the arguments of a function with TypeArgs. If the last type is negative, that argument has followed VARIADIC,
+// and its elements take its place.
+func spreadTyped(args []value.Value) (values, oids []value.Value, err error) {
+	n := len(args) / 2
+	if values, oids = args[:n], args[n:2*n]; n == 0 || oids[n-1].Int() >= 0 {
+		return values, oids, nil
+	}
+	var a pgtype.Array
+	element := pgtype.ElementOf(uint32(-oids[n-1].Int()))
+	if !values[n-1].IsNull() {
+		a, err = pgtype.ReadArray(element, values[n-1].Bytes())
+	}
+	return slices.Concat(values[:n-1], a.Elements), slices.Concat(oids[:n-1], slices.Repeat([]value.Value{value.Int(int64(element))}, len(a.Elements))), err
 }
 
 // textArgs formats the arguments as text, as in results. There must be at least minArgs.

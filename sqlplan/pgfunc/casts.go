@@ -41,7 +41,7 @@ func castFunctions() []internalFunction {
 // castTo returns the function q_cast_T(x, from [, mod [, zone [, style]]]) or q_assign_T. zone is "" for UTC, and style a
 // pgtime.Style. Released ones read and convert times as version 0.1.0 does, and have no style.
 func castTo(oid uint32, explicit, released bool) impl {
-	return func(_ Context, args []value.Value) (value.Value, error) {
+	return func(ctx Context, args []value.Value) (value.Value, error) {
 		if len(args) < 2 || len(args) > 5 || released && len(args) > 4 {
 			return fail(errcode.UndefinedFunction, "%s takes two to four arguments", CastName(oid, explicit))
 		}
@@ -58,6 +58,10 @@ func castTo(oid uint32, explicit, released bool) impl {
 			if settings.Location, err = pgtype.LoadLocation(args[3].Text()); err != nil {
 				return value.Value{}, err
 			}
+		}
+		if oid == pgtype.Timetz && len(args) > 3 { // for the zone's offset
+			now := pgtime.FromUnixMicros(ctx.NowMicros())
+			settings.Now = &now
 		}
 		if len(args) > 4 {
 			settings.Style, _ = pgtime.ParseStyle(args[4].Text())

@@ -57,3 +57,15 @@ func class(v value.Value) int {
 	}
 	return 1
 }
+
+// countNulls returns num_nulls() or num_nonnulls().
+func countNulls(null bool) impl {
+	return func(_ Context, args []value.Value) (value.Value, error) {
+		values, _, err := spreadTyped(args)
+		n := 0
+		for _, v := range values {
+			n += bool2int(v.IsNull() == null)
+		}
+		return value.Int(int64(n)), err
+	}
+}

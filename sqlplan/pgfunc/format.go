@@ -36,12 +36,17 @@ func init() {
 func Quoted(name string) bool { return reserved[name] }
 
 // format implements format(): %s, %I and %L with position, minus flag and width (manual, section 9.4.1).
-func format(_ Context, args []value.Value) (value.Value, error) {
+// In version 0.1.0 a width has no position.
+func format(widthPositions bool) impl {
+	return func(_ Context, args []value.Value) (value.Value, error) { return formatValues(args, widthPositions) }
+}
+
+func formatValues(args []value.Value, widthPositions bool) (value.Value, error) {
 	shown, err := textArgs(args, 1)
 	if err != nil || shown[0].IsNull() {
 		return value.Value{}, err
 	}
-	f := formatter{pattern: textOf(shown[0]), args: shown[1:], out: []byte{}}
+	f := formatter{pattern: textOf(shown[0]), args: shown[1:], out: []byte{}, widthPositions: widthPositions}
 	for len(f.pattern) > 0 {
 		c := f.pattern[0]
 		f.pattern = f.pattern[1:]
@@ -57,10 +62,11 @@ func format(_ Context, args []value.Value) (value.Value, error) {
 }
 
 type formatter struct {
-	pattern []byte // the rest
-	args    []value.Value
-	next    int // index of the next argument without a position
-	out     []byte
+	widthPositions bool
+	pattern        []byte // the rest
+	args           []value.Value
+	next           int // index of the next argument without a position
+	out            []byte
 }
 
 func errFormat(text, hint string) error {
@@ -99,7 +105,13 @@ func (f *formatter) specifier() error {
 		width = f.number()
 	}
 	if f.take('*') {
-		v, err := f.argument(-1)
+		from := -1
+		if f.widthPositions {
+			if from = f.number(); from >= 0 && !f.take('$') {
+				return errcode.Newf(errcode.InvalidParameterValue, `width argument position must be ended by "$"`)
+			}
+		}
+		v, err := f.argument(from)
 		if err != nil {
 			return err
 		}

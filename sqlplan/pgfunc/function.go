@@ -124,7 +124,13 @@ func init() {
 		sessionFunctions,
 		notifyFunctions,
 		hashFunctions,
-		bitFunctions,
+		regexFunctions,
+		citextFunctions,
+		byteaFunctions,
+		syntaxFunctions,
+		floatFunctions,
+		zonedTimeFunctions,
+		overlapFunctions,
 		aggregateFunctions,
 		randomFunctions,
 		sequenceFunctions,
@@ -133,8 +139,12 @@ func init() {
 	} {
 		for _, e := range table {
 			f := parseSignature(e.signature)
-			declared = append(declared, f)
-			bySQLite[f.SQLite] = append(bySQLite[f.SQLite], f)
+			if strings.ContainsAny(f.Name, "+-*/<>=~!@#%^&|?") {
+				typeOperators[f.Name] = append(typeOperators[f.Name], f)
+			} else {
+				declared = append(declared, f)
+				bySQLite[f.SQLite] = append(bySQLite[f.SQLite], f)
+			}
 			if e.code != nil {
 				implement(f.SQLite, f.arity(), f.Strict, !f.Volatile, e.code)
 				if f.Since > feature.Released {

@@ -68,6 +68,8 @@ var mathFunctions = []entry{
 	{"acos(float8) float8", inverse(exactAcos)},
 	{"atan(float8) float8", float1(exactAtan)},
 	{"atan2(float8, float8) float8", number2(arcTangent2)},
+	{"num_nulls(any, any…) int4 = q_num_nulls; types null level1", countNulls(true)},
+	{"num_nonnulls(any, any…) int4 = q_num_nonnulls; types null level1", countNulls(false)},
 	{"greatest(any…) any = q_greatest; null", extreme(1)},
 	{"least(any…) any = q_least; null", extreme(-1)},
 }

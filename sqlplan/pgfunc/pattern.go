@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/value"
-	"github.com/quorate/quorate/sqlplan/pgtype"
 )
 
 // Pattern matching (manual, section 9.7).
@@ -13,7 +12,7 @@ import (
 // LIKE replaces SQLite's like() and so its operator LIKE: case matters, and a backslash escapes unless ESCAPE says
 // otherwise.
 //
-// Regular expressions are Go's (RE2). They differ from PostgreSQL's: there are no back references, no lookaround
+// The regular expressions here, those of version 0.1.0, are Go's (RE2). They differ from PostgreSQL's: there are no back references, no lookaround
 // (2201B), and no \m, \M and \y; \b is a word boundary. Of the leftmost matches they return the first in the order of
 // alternatives, as Perl does, not the longest.
 var patternFunctions = []entry{
@@ -21,8 +20,7 @@ var patternFunctions = []entry{
 	{"notlike(text, text) bool = q_notlike", likeFunction(true)},
 	{"regexp_replace(text, text, text) text = q_regexp_replace", regexpReplace},
 	{"regexp_replace(text, text, text, text) text = q_regexp_replace", regexpReplace},
-	{"regexp_split_to_array(text, text) _text = q_regexp_split; level1", regexpSplit},
-	{"regexp_split_to_array(text, text, text) _text = q_regexp_split; level1", regexpSplit},
+
 	{"regexp_like(text, text) bool = q_regexp_like", regexpLike},
 	{"regexp_like(text, text, text) bool = q_regexp_like", regexpLike},
 	{"regexp_count(text, text) int4 = q_regexp_count", regexpCount},
@@ -136,33 +134,6 @@ func regexpReplace(ctx Context, args []value.Value) (value.Value, error) {
 		return value.Value{}, all.err
 	}
 	return value.TextBytes(append(out, s[done:]...)), nil
-}
-
-// regexpSplit splits a text at the matches, except at empty ones at its ends or directly after another match.
-func regexpSplit(ctx Context, args []value.Value) (value.Value, error) {
-	flags := ""
-	if len(args) > 2 {
-		flags = args[2].Text()
-	}
-	e, err := compile(ctx, args[1].Bytes(), flags)
-	if err != nil {
-		return value.Value{}, err
-	}
-	s := textOf(args[0])
-	var parts []value.Value
-	start, previous := 0, 0
-	all := e.matches(ctx, s, true)
-	for all.next() {
-		if all.at[0] < len(s) && all.at[1] > previous {
-			parts = append(parts, value.String(string(s[start:all.at[0]])))
-			start = all.at[1]
-		}
-		previous = all.at[1]
-	}
-	if all.err != nil {
-		return value.Value{}, all.err
-	}
-	return pgtype.StoredArray(append(parts, value.String(string(s[start:])))), nil
 }
 
 // appendReplacement appends the replacement, in which \1 … \9 and \& stand for parts of the match.

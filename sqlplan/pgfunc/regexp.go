@@ -40,6 +40,7 @@ type expression struct {
 type Expressions struct {
 	flags, pattern string
 	last           *expression
+	regexes        []compiledRegex
 }
 
 // Reset must be called at the start of a statement.
@@ -66,7 +67,7 @@ func compile(ctx Context, pattern []byte, flags string) (*expression, error) {
 	if err != nil {
 		return nil, err
 	}
-	*x = Expressions{flags, string(pattern), e}
+	x.flags, x.pattern, x.last = flags, string(pattern), e
 	return e, ctx.Spend((len(pattern) + 2*e.program) * compileSteps)
 }
 

@@ -59,8 +59,6 @@ var timeFunctions = []entry{
 	{"isfinite(timestamptz) bool = q_isfinite; level1", nil},
 	{"isfinite(interval) bool = q_isfinite; level1", nil},
 	{"timeofday() text = q_timeofday; volatile zone level1", timeOfDay},
-	{"localtimestamp(int4) timestamp = q_localtimestamp_rounded; volatile zone level1", localRounded(pgtype.Timestamp)},
-	{"localtime(int4) time = q_localtime_rounded; volatile zone level1", localRounded(pgtype.Time)},
 }
 
 // timeOperators are the operators on dates, times and intervals.
@@ -346,12 +344,18 @@ func checked(t pgtime.Timestamp) (pgtime.Timestamp, error) {
 // atOffset implements AT TIME ZONE with an interval.
 func atOffset(sign int64) impl {
 	return time2(spanArg, stampArg, func(offset pgtime.Interval, t pgtime.Timestamp) (pgtime.Timestamp, error) {
-		if offset.Months != 0 || offset.Days != 0 {
-			return 0, errcode.Newf(errcode.InvalidParameterValue, "interval time zone \"%s\" must not include months or days",
-				offset.Append(nil, pgtime.IntervalPostgres))
+		if err := checkOffset(offset); err != nil {
+			return 0, err
 		}
 		return t.Add(pgtime.Interval{Micros: sign * (offset.Micros - offset.Micros%pgtime.Second)})
 	}, pgtype.TimestampOf)
+}
+
+func checkOffset(offset pgtime.Interval) error {
+	if offset.Months == 0 && offset.Days == 0 {
+		return nil
+	}
+	return errcode.Newf(errcode.InvalidParameterValue, "interval time zone \"%s\" must not include months or days", offset.Append(nil, pgtime.IntervalPostgres))
 }
 
 func isFinite(_ Context, args []value.Value) (value.Value, error) {
@@ -367,17 +371,4 @@ func timeOfDay(ctx Context, args []value.Value) (value.Value, error) {
 		now = now.In(loc)
 	}
 	return value.String(now.Format("Mon Jan 02 15:04:05.000000 2006 MST")), err
-}
-
-// localRounded implements LOCALTIMESTAMP(p) and LOCALTIME(p).
-func localRounded(oid uint32) impl {
-	return func(ctx Context, args []value.Value) (value.Value, error) {
-		loc, err := pgtime.LoadLocation(args[1].Text())
-		if err != nil {
-			return value.Value{}, err
-		}
-		now := pgtype.TimestampOf(pgtime.FromUnixMicros(ctx.NowMicros()).InZone(loc))
-		to := pgtype.Type{OID: oid, Mod: int32(max(min(intOf(args[0]), 6), 0))}
-		return pgtype.Cast(now, pgtype.Of(pgtype.Timestamp), to, nil, true)
-	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/errcode"
+	"github.com/quorate/quorate/sqlplan/pgnum"
 )
 
 // formatted is what a template is filled with.
@@ -76,19 +77,9 @@ func (f *formatted) write(template string) ([]byte, error) {
 
 // appendOrdinal appends st, nd, rd or th to a number.
 func appendOrdinal(out []byte, upper bool) []byte {
-	ending := "th"
-	if n := len(out); n < 2 || out[n-2] != '1' {
-		switch out[n-1] {
-		case '1':
-			ending = "st"
-		case '2':
-			ending = "nd"
-		case '3':
-			ending = "rd"
-		}
-	}
-	if upper {
-		ending = strings.ToUpper(ending)
+	ending := pgnum.OrdinalSuffix(string(out[max(len(out)-2, 0):]))
+	if !upper {
+		ending = strings.ToLower(ending)
 	}
 	return append(out, ending...)
 }

@@ -99,6 +99,9 @@ func Cast(v value.Value, from, to Type, e *Encoding, explicit bool) (value.Value
 	if err != nil && from.OID != JSON && from.OID != JSONB {
 		return v, err
 	}
+	if !e.released() && (from.OID == Int4 && (to.OID == OID || to.OID == Char) || from.OID == OID && to.OID == Int4) {
+		return castSameBits(v.Int(), to.OID)
+	}
 	if IsString(to.OID) {
 		text, err := appendCastText(from, v, e)
 		if err != nil {
@@ -129,6 +132,21 @@ func Cast(v value.Value, from, to Type, e *Encoding, explicit bool) (value.Value
 		return castJSON(v, from, to)
 	}
 	return v, errCast(from, to)
+}
+
+// castSameBits converts between integer and oid, and from integer to "char".
+func castSameBits(i int64, to uint32) (value.Value, error) {
+	switch {
+	case to == OID:
+		return value.Int(int64(uint32(i))), nil
+	case to == Int4:
+		return value.Int(int64(int32(i))), nil
+	case i != int64(int8(i)):
+		return value.Value{}, errOverflow(Char)
+	case i < 0:
+		return value.Value{}, errcode.Newf(errcode.FeatureNotSupported, `a negative number as "char" is not supported`)
+	}
+	return ParseBinary(Of(Char), []byte{byte(i)})
 }
 
 func errCast(from, to Type) error {

@@ -34,7 +34,7 @@ var catalogTypes = []catalogType{
 	{29, 1012, 4, "cid", OID},
 	{OIDVector, 1013, -1, "oidvector", 0},
 	{194, 0, -1, "pg_node_tree", Text},
-	{869, 1041, -1, "inet", Text},
+
 	{1033, 1034, 12, "aclitem", Text},
 	{2202, 2207, 4, "regprocedure", RegClass},
 	{2203, 2208, 4, "regoper", RegClass},
@@ -105,7 +105,7 @@ func StoredAs(oid uint32) uint32 {
 		return OID
 	case 5069:
 		return Int8
-	case 194, 269, 325, 869, 1033, 2275, 2277, 2279, 2281, 3220, 3361, 3402, 5017, 10029:
+	case 194, 269, 325, 1033, 2275, 2277, 2279, 2281, 3220, 3361, 3402, 5017, 10029:
 		return Text
 	}
 	return oid

@@ -49,7 +49,7 @@ var defaultEncoding = Encoding{Location: time.UTC, ExtraFloatDigits: 1}
 func ParseText(t Type, b []byte, e *Encoding) (value.Value, error) {
 	t.OID = StoredAs(t.OID)
 	if d := Defined(t.OID); d != nil {
-		return d.parse(t, b, e)
+		return d.fit(t, false)(d.parse(t, b, e))
 	}
 	switch t.OID {
 	case Int4, Int8, Int2:
@@ -79,6 +79,9 @@ func ParseText(t Type, b []byte, e *Encoding) (value.Value, error) {
 	case Bytea:
 		return parseBytea(b)
 	case OID:
+		if v, err := parseInt(Int4, b); err == nil && !e.released() { // negative numbers wrap around
+			return value.Int(int64(uint32(v.Int()))), nil
+		}
 		return parseOID(b)
 	case RegClass, RegType:
 		return parseReg(t.OID, b)
@@ -99,7 +102,7 @@ func errNoInput(oid uint32) error {
 func ParseBinary(t Type, b []byte) (value.Value, error) {
 	t.OID = StoredAs(t.OID)
 	if d := Defined(t.OID); d != nil {
-		return d.parseBinary(t, b)
+		return d.fit(t, false)(d.parseBinary(t, b))
 	}
 	if size := Size(t.OID); size > 0 && len(b) != int(size) && t.OID != Name {
 		return value.Value{}, errBinary(t.OID)

@@ -29,6 +29,10 @@ type Definition struct {
 	Output       func(dst, stored []byte, e *Encoding) ([]byte, error)
 	OutputBinary func(dst, stored []byte) ([]byte, error)
 
+	// Modifier returns Type.Mod for the number after the type's name. Fit applies it to a stored value. explicit is as for Cast.
+	Modifier func(n int) (int32, error)
+	Fit      func(t Type, stored []byte, explicit bool) (value.Value, error)
+
 	// Key appends a key of a stored value, by whose bytes values are ordered. No key begins with another one. If Key is nil, the stored
 	// form is the key.
 	Key func(dst, stored []byte) []byte
@@ -48,14 +52,18 @@ type DefinedCast struct {
 	Context  CastContext
 	// Convert returns the stored form of the new type. If it is nil, the value stays as it is.
 	Convert func(stored value.Value, to Type) (value.Value, error)
+	// InSession replaces Convert for a cast that depends on the session's settings.
+	InSession func(stored []byte, e *Encoding) (value.Value, error)
 }
 
 // Operation is a function or an operator. No argument of Code is NULL, unless the signature has the flag null. The result may share
 // memory with the arguments.
 type Operation struct {
 	Signature string
-	Code      func(args []value.Value) (value.Value, error)
+	Code      operationCode // nil if the function in SQLite exists already
 }
+
+type operationCode = func(args []value.Value) (value.Value, error)
 
 var (
 	definitions []*Definition
@@ -104,7 +112,7 @@ func Defined(oid uint32) *Definition {
 // IsStoredAsText reports whether the stored form of a type with a definition is the text to which its values are cast.
 func IsStoredAsText(oid uint32) bool {
 	d := Defined(oid)
-	return d != nil && d.Text == nil && d.Output == nil && definedCast[[2]uint32{oid, Text}] == nil
+	return d != nil && d.Key == nil && d.Text == nil && d.Output == nil && definedCast[[2]uint32{oid, Text}] == nil
 }
 
 // castDefined casts a value if one of the types has a definition.
@@ -117,9 +125,11 @@ func castDefined(v value.Value, from, to Type, e *Encoding, explicit bool) (out 
 	switch {
 	case c != nil && c.Convert != nil:
 		v, err = c.Convert(v, to)
-	case c != nil || from.OID == to.OID && to.Mod < 0:
-	case from.OID == to.OID:
-		v, err = b.Parse(to, v.Bytes())
+	case c != nil && c.InSession != nil:
+		v, err = c.InSession(v.Bytes(), e)
+	case c != nil && IsString(to.OID):
+		v, err = parseString(to, v.Bytes(), explicit)
+	case c != nil || from.OID == to.OID:
 	case IsString(to.OID):
 		var text []byte
 		if text, err = a.appendText(nil, v.Bytes(), from, e.inCasts()); err == nil {
@@ -130,7 +140,18 @@ func castDefined(v value.Value, from, to Type, e *Encoding, explicit bool) (out 
 	default:
 		err = errCast(from, to)
 	}
+	v, err = b.fit(to, explicit)(v, err)
 	return v, true, err
+}
+
+// fit returns a function that applies the modifier of t to the result of a conversion. d may be nil.
+func (d *Definition) fit(t Type, explicit bool) func(value.Value, error) (value.Value, error) {
+	return func(v value.Value, err error) (value.Value, error) {
+		if err != nil || d == nil || d.Fit == nil || t.Mod < 0 || v.IsNull() {
+			return v, err
+		}
+		return d.Fit(t, v.Bytes(), explicit)
+	}
 }
 
 // Compare orders stored values.

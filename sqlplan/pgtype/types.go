@@ -188,11 +188,15 @@ func Format(t Type) string {
 		if p, s, ok := t.Precision(); ok {
 			return "numeric(" + strconv.Itoa(p) + "," + strconv.Itoa(s) + ")"
 		}
-	case Time, Timestamp, Timestamptz:
+	case Time, Timetz, Timestamp, Timestamptz:
 		word, rest, _ := strings.Cut(info.format, " ")
 		return word + "(" + strconv.Itoa(int(t.Mod)) + ") " + rest
 	case Interval:
 		return formatInterval(t)
+	default:
+		if d := Defined(t.OID); d != nil && d.Modifier != nil {
+			return info.format + "(" + strconv.Itoa(int(t.Mod)) + ")"
+		}
 	}
 	return info.format
 }

@@ -1,0 +1,106 @@
+package sqlplan
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/internal/errcode"
+	"github.com/quorate/quorate/sqlplan/pgfunc"
+	"github.com/quorate/quorate/sqlplan/pgtype"
+)
+
+// declaredOperator resolves an operator that has a signature in package pgfunc. It returns nil if none fits.
+func (r *resolver) declaredOperator(pos int, op string, args ...expr) expr {
+	candidates := pgfunc.Operators(op)
+	if len(candidates) == 0 {
+		return nil
+	}
+	// A literal alone does not choose such a type: '1' + 2 is no address.
+	special := func(oid uint32) bool { return oid == pgtype.Bytea || pgtype.Defined(oid) != nil }
+	hasSpecial := slices.ContainsFunc(args, func(e expr) bool { return special(e.base().typ.OID) })
+	var best *pgfunc.Function
+	bestScore := -1
+	for _, f := range candidates {
+		if !hasSpecial && slices.ContainsFunc(f.Args, special) {
+			continue
+		}
+		if score := r.match(f, &call{args: args}); score > bestScore {
+			best, bestScore = f, score
+		}
+	}
+	if best == nil || slices.ContainsFunc(args, func(e expr) bool { return e.base().typ.OID == 0 }) {
+		return nil
+	}
+	r.needsLevel(pos, "the operator "+op)
+	return r.applyFunction(&call{node: node{pos: pos}, name: op, args: slices.Clone(args)}, best, nil)
+}
+
+// prefixFunctions are the functions for prefix operators.
+var prefixFunctions = map[string]string{"@": "abs", "|/": "sqrt", "||/": "cbrt"}
+
+// likeBytes converts the operands of LIKE on bytea to texts with a character for each byte.
+func (r *resolver) likeBytes(x *like) {
+	if x.fold || x.x.base().typ.OID != pgtype.Bytea && x.pattern.base().typ.OID != pgtype.Bytea {
+		return
+	}
+	for _, e := range []*expr{&x.x, &x.pattern, &x.escape} {
+		if *e != nil {
+			*e = r.call(&call{node: node{pos: x.pos}, name: "quorate_latin1", own: true, args: []expr{*e}}, nil)
+		}
+	}
+}
+
+// adaptArguments changes the resolved arguments of the functions that take more than their signatures say.
+func (r *resolver) adaptArguments(x *call) {
+	switch {
+	case x.name == "overlaps" && len(x.args) == 4:
+		for i := 1; i < len(x.args); i += 2 {
+			if x.args[i].base().typ.OID == pgtype.Interval {
+				x.args[i] = r.binary(&binary{node: node{pos: x.pos}, op: "+", l: x.args[i-1], r: x.args[i]})
+			}
+		}
+	case x.name == "substring" && len(x.args) == 3 && unknownParams(x.args[1:]): // as in version 0.1.0, they are no pattern
+		x.args[1] = r.coerce(x.args[1], pgtype.Of(pgtype.Int4), implicit)
+	}
+}
+
+// spread completes the call e of a built-in function whose last argument follows VARIADIC. A negative object id tells the function
+// to take the elements of that array.
+func (r *resolver) spread(e expr, x *call, f *pgfunc.Function) expr {
+	c, ok := e.(*emitCall)
+	if r.err != nil || !f.Variadic {
+		return e
+	}
+	if !ok || !f.TypeArgs {
+		r.unsupported(x.pos, "VARIADIC in %s()", x.name).WithHint("Give the values one by one.")
+		return e
+	}
+	n := argumentCount(f, x)
+	array := c.args[n-1]
+	if pgtype.ElementOf(array.base().typ.OID) == 0 {
+		r.fail(array.base().pos, errcode.DatatypeMismatch, "VARIADIC argument must be an array")
+	}
+	if r.stored != "" {
+		r.unsupported(x.pos, "VARIADIC in %s", r.stored)
+	}
+	r.needsArrays(x.pos)
+	c.args[2*n-1] = integer(x.pos, -int64(array.base().typ.OID))
+	if x.name == "format" {
+		return c
+	}
+	return &caseExpr{node: c.node, whens: []when{{&isTest{node: node{x.pos, boolType()}, x: array, not: true, what: "NULL"}, c}}}
+}
+
+// declaredOperator shows the call for an operator that has a signature.
+func (d *shower) declaredOperator(f *pgfunc.Function, args []expr) shown {
+	out := shown{form: formOperator, op: f.Name, typ: f.Result}
+	operand := func(i int) string {
+		if isInteger(f.Result) && isInteger(f.Args[i]) {
+			return d.argument(d.expr(args[i], 0), out, i == 0)
+		}
+		return d.argument(d.converted(args[i], f.Args[i]), out, i == 0)
+	}
+	if out.text = f.Name + " " + operand(len(args)-1); len(args) == 2 {
+		out.text = operand(0) + " " + out.text
+	}
+	return out
+}
