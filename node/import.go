@@ -210,7 +210,7 @@ func (n *Node) inspectImport(ctx context.Context, name string, f *admin.ImportFi
 		return 0, err
 	}
 	defer s.Close()
-	err = viewSource{s}.Query(`SELECT "table", rowid, parent FROM pragma_foreign_key_check`, func(row []value.Value) error {
+	err = viewSource{s}.Query(sqlplan.DanglingRows, func(row []value.Value) error {
 		if f.Violating++; f.Violating <= violationsShown {
 			which := "a row"
 			if !row[1].IsNull() {

@@ -27,6 +27,10 @@ func (x *executor) changeComment(t *sqlplan.TypeChange) error {
 		return fmt.Errorf("%w: type change %d below its feature level", errMalformed, t.Op)
 	}
 	relation, part := value.String(t.Relation), value.String(t.Column)
+	if t.Op == sqlplan.CopyComments {
+		return x.writer.query("INSERT OR REPLACE INTO main._quorate_comments SELECT ?1, type, name, comment FROM main._quorate_comments WHERE relation = ?2 AND type = 'column'", nil,
+			relation, value.String(t.NewName))
+	}
 	if t.Op == sqlplan.RenameConstraint {
 		return x.writer.query("UPDATE OR REPLACE main._quorate_comments SET name = ?3 WHERE relation = ?1 AND type IN ('constraint', 'index') AND name = ?2", nil,
 			relation, part, value.String(t.NewName))

@@ -31,6 +31,7 @@ type connection struct {
 	stopped     func() bool              // of a reader: reports whether its query is to end; nil on others
 	inSession   sessionCaller            // of a reader; nil on others
 	notify      func(Notification) error // nil on readers
+	writing     bool                     // see Writing
 }
 
 // NowMicros implements pgfunc.Context.

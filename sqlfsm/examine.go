@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/internal/feature"
 	"github.com/quorate/quorate/internal/sqlite"
 	"github.com/quorate/quorate/internal/value"
+	"github.com/quorate/quorate/sqlplan"
 )
 
 // Contents describes a Quorate database.
@@ -141,7 +142,7 @@ func Dangling(ctx context.Context, path string) ([]string, error) {
 
 // dangling returns the rows whose foreign keys refer to missing rows.
 func (c *connection) dangling() (findings []string, err error) {
-	err = c.query(fmt.Sprintf(`SELECT "table", rowid, parent FROM pragma_foreign_key_check LIMIT %d`, findingsMax), func(row []value.Value) {
+	err = c.query(fmt.Sprintf(sqlplan.DanglingRows+" LIMIT %d", findingsMax), func(row []value.Value) {
 		which := "a row"
 		if row[1].Kind() == value.Integer {
 			which = fmt.Sprintf("row %d", row[1].Int())

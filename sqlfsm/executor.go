@@ -123,6 +123,8 @@ func (x *executor) execute(p *prepared, s *statement, result *value.Result, coll
 	x.writer.changes.Reset()
 	x.budget.start(p, s)
 	defer x.budget.end()
+	x.writer.writing = !s.schema && !x.writer.guard.loading
+	defer func() { x.writer.writing = false }()
 	for {
 		more, err := p.Step()
 		if err != nil {
@@ -153,6 +155,9 @@ func (x *executor) execute(p *prepared, s *statement, result *value.Result, coll
 	x.effects.statement(result.Affected)
 	return x.effects.failure
 }
+
+// Writing implements pgfunc.WritingContext.
+func (c *connection) Writing() bool { return c.writing }
 
 // redefined updates what depends on the schema after a successful DDL statement. Plans, and with them the order of rows,
 // must be those of a node that reads the schema from the file. SQLite's schema in memory is the same as the stored one

@@ -137,7 +137,7 @@ func (d *describer) readColumns(r *sqlplan.Relation) error {
 	d.numbered = false
 	return rows(d.columns, func(row []value.Value) {
 		column := sqlplan.Column{Name: row[0].Text(), NotNull: row[1].Int() != 0, Default: row[2].Text(), PrimaryKey: int(row[3].Int())}
-		column.Hidden = row[4].Int() == 1
+		column.Hidden = row[4].Int() == 1 || column.Name == sqlplan.NoColumn
 		column.Generated = row[4].Int() >= 2
 		d.numbered = d.numbered || column.PrimaryKey == 1 && strings.EqualFold(row[7].Text(), "INTEGER")
 		// In a STRICT table a primary key implies NOT NULL

@@ -25,7 +25,9 @@ func (x *executor) replace(t *sqlplan.TypeChange) error {
 		return fmt.Errorf("%w: type change %d below its feature level", errMalformed, t.Op)
 	}
 	kind := tableObject
-	if t.Op == sqlplan.RenameIndex {
+	if t.Op != sqlplan.ReplaceTable && x.writer.schema.find(viewObject, t.Relation) != nil {
+		kind = viewObject
+	} else if t.Op == sqlplan.RenameIndex {
 		kind = indexObject
 	}
 	old, err := x.object(kind, t.Relation)
@@ -33,6 +35,9 @@ func (x *executor) replace(t *sqlplan.TypeChange) error {
 		return err
 	}
 	err = x.writer.writeSchemaTable(func() error {
+		if t.Op == sqlplan.RenameIndex && kind == viewObject {
+			return x.writer.renameView(old, t.NewName)
+		}
 		if t.Op == sqlplan.RenameIndex {
 			return x.writer.query("UPDATE main.sqlite_schema SET name = ?2, sql = ?3 WHERE rowid = ?1", nil,
 				value.Int(old.rowid), value.String(t.NewName), value.String(renamedDeclaration(old.sql, quoteName(t.NewName))))
@@ -59,10 +64,10 @@ func (x *executor) object(kind objectKind, name string) (*object, error) {
 	return nil, errcode.Newf(errcode.UndefinedTable, "relation \"%s\" does not exist", name)
 }
 
-// declaredName returns where CREATE … TABLE or INDEX has the name.
+// declaredName returns where CREATE … TABLE, INDEX or VIEW has the name, and CREATE TRIGGER that of its table.
 func declaredName(sql string) (start, end int) {
 	s := sqltext.Scanner{SQL: sql}
-	for word := s.Word(); word != "" && !sqltext.IsOneOf(word, "TABLE", "INDEX"); {
+	for word := s.Word(); word != "" && !sqltext.IsOneOf(word, "TABLE", "INDEX", "VIEW", "ON"); {
 		word = s.Word()
 	}
 	s.Word()
@@ -72,6 +77,21 @@ func declaredName(sql string) (start, end int) {
 func renamedDeclaration(sql, quoted string) string {
 	start, end := declaredName(sql)
 	return sql[:start] + quoted + sql[end:]
+}
+
+// renameView renames a view, also in its triggers.
+func (c *connection) renameView(view *object, to string) error {
+	for _, o := range c.schema.objects {
+		if o.tableKey != view.key {
+			continue
+		}
+		err := c.query("UPDATE main.sqlite_schema SET name = iif(type = 'view', ?2, name), tbl_name = ?2, sql = ?3 WHERE rowid = ?1", nil,
+			value.Int(o.rowid), value.String(to), value.String(renamedDeclaration(o.sql, quoteName(to))))
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // replaceTable exchanges the declarations of two tables, and with pages what they contain.

@@ -20,11 +20,6 @@ func (r *resolver) alter(s *alterTable) *Plan {
 	if plan := r.withoutEffect(s); plan != nil {
 		return plan
 	}
-	if rel := r.schema.find(s.target.name); rel != nil && rel.Kind == Index && s.actions[0].kind == "RENAME TABLE" {
-		plan := *r.alterIndex(&alterIndex{target: s.target, to: s.actions[0].to})
-		plan.Tag = "ALTER TABLE"
-		return &plan
-	}
 	base := r.schema
 	defer func() { r.schema = base }()
 	var parts []*Plan
@@ -52,6 +47,9 @@ func (r *resolver) alter(s *alterTable) *Plan {
 		if rel == nil || rel.Kind != Table || systemName(rel.Name) {
 			return r.alterTable(&one) // says what is wrong
 		}
+		if !strings.HasPrefix(a.kind, "RENAME") && !r.mustBe(s.target.pos, rel, "TABLE") {
+			return &Plan{}
+		}
 		r.stored = "a table's definition"
 		if r.isNative(rel, a) {
 			if a.kind == "DROP" {
@@ -65,6 +63,7 @@ func (r *resolver) alter(s *alterTable) *Plan {
 				add(r.dropUses(r.schema.find(rel.Name), a)...)
 			}
 			flush()
+			add(r.keepColumn(r.schema.find(rel.Name), a)...)
 			add(r.keepNames(r.schema.find(rel.Name), a)...)
 			if r.err == nil {
 				add(r.alterTable(&one))
@@ -82,6 +81,7 @@ func (r *resolver) alter(s *alterTable) *Plan {
 		}
 	}
 	flush()
+	add(r.dropNoColumn(r.schema.find(s.target.name))...)
 	if r.err != nil {
 		return &Plan{}
 	}
@@ -178,7 +178,7 @@ func (r *resolver) dropUses(rel *Relation, a *alterAction) (plans []*Plan) {
 		switch {
 		case other.Kind == Index && sameName(other.Table, rel.Name) && other.mentions(column):
 			indexes = append(indexes, other)
-		case other.Kind == View && slices.Contains(r.schema.dependents[FoldName(rel.Name)], other) && other.mentions(column):
+		case other.Kind == View && slices.Contains(r.schema.dependents[FoldName(rel.Name)], other) && other.usesColumn(rel, column):
 			views = append(views, other)
 		}
 	}
@@ -187,7 +187,7 @@ func (r *resolver) dropUses(rel *Relation, a *alterAction) (plans []*Plan) {
 	slices.SortFunc(views, byName)
 	if len(views) > 0 && !a.cascade {
 		r.fail(a.name.pos, errcode.DependentObjectsStillExist, "cannot drop column %s of table %s because other objects depend on it", column, rel.Name).
-			WithDetail("view %s depends on column %s of table %s", views[0].Name, column, rel.Name).
+			WithDetail("%s depends on column %s of table %s", r.schema.describe(views[0]), column, rel.Name).
 			WithHint("Use DROP ... CASCADE to drop the dependent objects too.")
 		return nil
 	}
@@ -202,7 +202,7 @@ func (r *resolver) dropUses(rel *Relation, a *alterAction) (plans []*Plan) {
 		plan := *r.dropAll(d)
 		for i := range views {
 			if kind == "VIEW" {
-				plan.Warnings = append(plan.Warnings, "drop cascades to view "+views[i].Name)
+				plan.Warnings = append(plan.Warnings, "drop cascades to "+r.schema.describe(views[i]))
 			}
 		}
 		plans = append(plans, &plan)
@@ -211,20 +211,9 @@ func (r *resolver) dropUses(rel *Relation, a *alterAction) (plans []*Plan) {
 	return plans
 }
 
-// mentions reports whether the declaration of a view or index has the name of a column.
+// mentions reports whether the declaration has the name of a column.
 func (rel *Relation) mentions(column string) bool {
-	l := lexer{src: rel.sql, stored: true}
-	var before token
-	for {
-		t, err := l.next()
-		if err != nil || t.kind == tokEnd {
-			return false
-		}
-		if (t.kind == tokWord || t.kind == tokQuoted) && sameName(t.text, column) || t.isOp("*") && rel.Kind == View && (before.is("select") || before.isOp(",") || before.isOp(".")) {
-			return true
-		}
-		before = t
-	}
+	return slices.ContainsFunc(storedTokens(rel.sql), func(t token) bool { return t.isIdentifier() && sameName(t.text, column) })
 }
 
 // withoutEffect plans actions that have none, for any kind of relation; nil: there are others.
@@ -238,6 +227,11 @@ func (r *resolver) withoutEffect(s *alterTable) *Plan {
 	}
 	if rel == nil || rel.Kind != Index {
 		r.relation(s.target)
+	}
+	for _, a := range s.actions {
+		if rel != nil && a.name.name != "" && rel.column(a.name.name) < 0 {
+			r.fail(a.name.pos, errcode.UndefinedColumn, "column \"%s\" of relation \"%s\" does not exist", a.name.name, rel.Name)
+		}
 	}
 	return &Plan{Kind: Write, Tag: "ALTER TABLE", SQL: noRows}
 }
@@ -267,10 +261,5 @@ func (r *resolver) alterIndex(s *alterIndex) *Plan {
 	if r.err != nil || !r.allKnow(t.pos, "ALTER INDEX") {
 		return &Plan{}
 	}
-	plan := r.schemaPlan("ALTER INDEX", func(p *printer) { p.w(noDefinition) })
-	plan.Types = []TypeChange{{Op: RenameIndex, Relation: rel.Name, NewName: s.to.name}}
-	next := *rel
-	next.Name = s.to.name
-	plan.edits = []edit{{name: rel.Name}, {next.Name, &next}}
-	return plan
+	return renameStored(rel, s.to.name)
 }

@@ -53,7 +53,7 @@ func (c *tableChange) apply(a *alterAction) {
 		c.addConstraint(a)
 	case "ADD IDENTITY", "DROP IDENTITY":
 		c.changeIdentity(a)
-	case "DROP CONSTRAINT", "VALIDATE", "RENAME CONSTRAINT":
+	case "DROP CONSTRAINT", "VALIDATE", "ALTER CONSTRAINT", "RENAME CONSTRAINT":
 		c.changeConstraint(a)
 	default:
 		i := c.next.column(a.name.name)
@@ -72,12 +72,7 @@ func (c *tableChange) mustHold(condition string, code errcode.Code, format strin
 
 // refusal returns a query that fails if there is a row. detail is SQL.
 func (c *tableChange) refusal(rows string, code errcode.Code, message, detail string) *Plan {
-	return c.part("SELECT q_refuse(" + quoteText(string(code)) + ", " + quoteText(message) + ", " + detail + ") FROM " + rows + " LIMIT 1")
-}
-
-// part returns a part of the plan.
-func (c *tableChange) part(sql string, types ...TypeChange) *Plan {
-	return &Plan{Kind: Write, SQL: sql, Schema: true, Types: types}
+	return definitionPart("SELECT q_refuse(" + quoteText(string(code)) + ", " + quoteText(message) + ", " + detail + ") FROM " + rows + " LIMIT 1")
 }
 
 // scope is that of constraints of the new declaration.
@@ -97,21 +92,14 @@ func (c *tableChange) plans() []*Plan {
 	var plans []*Plan
 	if c.copied {
 		plans = slices.DeleteFunc(c.before, func(p *Plan) bool { return strings.HasPrefix(p.SQL, "SELECT ") }) // the new table checks its rows
-		plans = append(plans, c.part(c.d.sql(made)), c.part(c.copyRows(made), append([]TypeChange{{Op: ReplaceTable, Relation: c.rel.Name, NewName: made}}, c.types...)...))
-		var indexes []string
-		for _, other := range r.schema.Relations {
-			if other.Kind == Index && sameName(other.Table, c.rel.Name) && !systemName(other.Name) {
-				indexes = append(indexes, other.Name)
-			}
-		}
-		slices.Sort(indexes)
-		for _, name := range indexes {
-			plans = append(plans, c.part("REINDEX main."+quoteName(name)))
+		plans = append(plans, definitionPart(c.d.sql(made)), definitionPart(c.copyRows(made), append([]TypeChange{{Op: ReplaceTable, Relation: c.rel.Name, NewName: made}}, c.types...)...))
+		for _, index := range r.schema.indexes(c.rel) {
+			plans = append(plans, definitionPart("REINDEX main."+quoteName(index.Name)))
 		}
 	} else {
-		plans = append(c.before, c.part(c.d.sql(made), append([]TypeChange{{Op: ReplaceDeclaration, Relation: c.rel.Name, NewName: made}}, c.types...)...))
+		plans = append(c.before, definitionPart(c.d.sql(made), append([]TypeChange{{Op: ReplaceDeclaration, Relation: c.rel.Name, NewName: made}}, c.types...)...))
 	}
-	plans = append(plans, c.part("DROP TABLE "+quoteName(made)))
+	plans = append(plans, definitionPart("DROP TABLE "+quoteName(made)))
 	plans = append(plans, c.after...)
 	last := *plans[len(plans)-1]
 	c.next.ReadDeclaration(c.d.sql(c.rel.Name))

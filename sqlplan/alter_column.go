@@ -144,9 +144,9 @@ func widens(from, to pgtype.Type) bool {
 // isShown refuses to change the type of a column that a view or a generated column uses.
 func (c *tableChange) isShown(a *alterAction, col *Column) bool {
 	for _, other := range c.r.schema.dependents[FoldName(c.rel.Name)] {
-		if other.Kind == View && other.mentions(col.Name) {
+		if other.Kind == View && other.usesColumn(c.rel, col.Name) {
 			c.r.fail(a.name.pos, errcode.FeatureNotSupported, "cannot alter type of a column used by a view or rule").
-				WithDetail("view %s depends on column \"%s\"", other.Name, col.Name)
+				WithDetail("%s depends on column \"%s\"", c.r.schema.describe(other), col.Name)
 			return true
 		}
 	}
@@ -195,9 +195,7 @@ func (c *tableChange) retype(a *alterAction, col *Column, d *declaredColumn) {
 		}
 		part.text = r.print(func(p *printer) {
 			p.bare = true
-			p.w("CHECK (")
-			p.expr(x)
-			p.w(")")
+			p.constraint(&constraint{kind: "CHECK", x: x, notValid: part.described.NotValid})
 		})
 	}
 }

@@ -67,7 +67,9 @@ func (c *tableChange) addConstraint(a *alterAction) {
 			}
 			x.name = c.freeName(ObjectName(c.rel.Name, column, "check"))
 		}
-		c.mustHold(bareSQL(x.x), errcode.CheckViolation, `check constraint "%s" of relation "%s" is violated by some row`, x.name, c.rel.Name)
+		if !x.notValid {
+			c.mustCheck(bareSQL(x.x), x.name)
+		}
 	default:
 		t.constraint(x, nil)
 	}
@@ -91,7 +93,7 @@ func (c *tableChange) addConstraint(a *alterAction) {
 	if x.kind == "CHECK" {
 		described.Columns = columnsOf(x.x, nil)
 	}
-	if x.kind == "REFERENCES" {
+	if x.kind == "REFERENCES" && !x.notValid {
 		c.mustRefer(x)
 	}
 	name := x.name
@@ -129,9 +131,13 @@ func (c *tableChange) mustRefer(x *constraint) {
 	if name == "" {
 		name = ObjectName(c.rel.Name, strings.Join(plain(x.columns), "_"), "fkey")
 	}
+	message := fmt.Sprintf(`insert or update on table "%s" violates foreign key constraint "%s"`, c.rel.Name, name)
+	if condition := x.fullMatch(); condition != "" {
+		c.after = append(c.after, c.refusal(table+" WHERE NOT ("+condition+")", errcode.ForeignKeyViolation, message, quoteText(MixedNulls)))
+	}
 	detail := quoteText("Key ("+strings.Join(plain(x.columns), ", ")+")=(") + " || " + strings.Join(values, " || ', ' || ") + " || " + quoteText(`) is not present in table "`+target.Name+`".`)
 	c.after = append(c.after, c.refusal(table+" WHERE "+strings.Join(given, " AND ")+" AND NOT EXISTS (SELECT 1 FROM "+quoteName(target.Name)+" AS referenced WHERE "+strings.Join(same, " AND ")+")",
-		errcode.ForeignKeyViolation, fmt.Sprintf(`insert or update on table "%s" violates foreign key constraint "%s"`, c.rel.Name, name), detail))
+		errcode.ForeignKeyViolation, message, detail))
 }
 
 // takeIndex replaces an index by a constraint (USING INDEX).
@@ -188,6 +194,8 @@ func (c *tableChange) changeConstraint(a *alterAction) {
 		c.names[parts[i].described] = a.to.name
 	case a.kind == "DROP CONSTRAINT":
 		c.dropConstraint(a, parts[i])
+	default:
+		c.alterConstraint(a, parts[i])
 	}
 }
 

@@ -27,6 +27,9 @@ func (p *parser) comment() statement {
 	case "TABLE", "VIEW", "INDEX", "SEQUENCE":
 		p.advance()
 		s.relation = p.tableName()
+	case "MATERIALIZED":
+		p.expect("materialized", "view")
+		s.kind, s.relation = materializedView, p.tableName()
 	case "COLUMN":
 		p.advance()
 		names := []nameAt{p.nameAt()}
@@ -133,9 +136,7 @@ func (r *resolver) described(s *comment, rel *Relation) (op TypeOp, name string)
 	case "TRIGGER":
 		return CommentOnTrigger, beside(rel.Name, s.part.name) // Schema has no triggers: the state machine checks that it exists
 	default:
-		if kindWord(rel.Kind) != s.kind {
-			r.fail(s.relation.pos, errcode.WrongObjectType, "\"%s\" is not a %s", rel.Name, strings.ToLower(s.kind))
-		}
+		r.mustBe(s.relation.pos, rel, s.kind)
 	}
 	return CommentOnRelation, ""
 }

@@ -30,25 +30,6 @@ func (*dropSchemas) statement()  {}
 // schemaStatement is DDL that plans itself.
 type schemaStatement interface{ plan(r *resolver) *Plan }
 
-// namespaceStatement reads CREATE, ALTER or DROP of a schema or database; nil: it is another statement, and nothing was read.
-func (p *parser) namespaceStatement() statement {
-	switch {
-	case p.accept2("create", "schema"):
-		return p.createSchema()
-	case p.accept2("alter", "schema"):
-		return &alterSchema{name: p.nameAt(), to: p.renameOrOwner()}
-	case p.accept2("drop", "schema"):
-		return &dropSchemas{ifExists: p.ifExists(), names: commaList(p, p.nameAt), cascade: p.dropBehavior()}
-	case p.accept2("create", "database"):
-		return p.createDatabase()
-	case p.accept2("alter", "database"):
-		return p.alterDatabase()
-	case p.accept2("drop", "database"):
-		return p.dropDatabase()
-	}
-	return nil
-}
-
 // dropBehavior reads [CASCADE | RESTRICT], and reports whether it is CASCADE.
 func (p *parser) dropBehavior() bool { return !p.accept("restrict") && p.accept("cascade") }
 
@@ -240,10 +221,10 @@ const importProgress = "quorate_imports"
 
 func (r *resolver) dropContents(n *Namespace, add func(*Plan)) (dropped []string) {
 	whole := r.schema
-	for _, kind := range []RelationKind{View, VirtualTable, Table, SequenceRelation} {
-		d := &drop{kind: kindWord(kind), cascade: true}
+	for _, kind := range []string{"VIEW", materializedView, "TABLE", "SEQUENCE"} {
+		d := &drop{kind: kind, cascade: true}
 		for _, rel := range r.schema.where(func(rel *Relation) bool {
-			return rel.Kind == kind && n.has(rel.Name) && !whole.Hidden(rel) && rel.Name != importProgress
+			return n.has(rel.Name) && whole.kindOf(rel) == kind && !whole.Hidden(rel) && rel.Name != importProgress
 		}) {
 			d.names, dropped = append(d.names, &tableRef{name: rel.Name}), append(dropped, strings.ToLower(d.kind)+" "+rel.Name)
 		}
@@ -280,5 +261,5 @@ func (s *Schema) Hidden(rel *Relation) bool {
 			}
 		}
 	}
-	return systemName(rel.Name)
+	return systemName(rel.Name) || s.materializedBy(rel) != nil
 }

@@ -201,12 +201,6 @@ func (r *resolver) alterSequence(s *alterSequence) *Plan {
 		return &Plan{}
 	}
 	c := &SequenceChange{Sequence: *rel.Sequence}
-	if s.rename != nil {
-		s.rename.name = beside(rel.Name, s.rename.name)
-		r.newName(&tableRef{pos: s.rename.pos, name: s.rename.name}, false)
-		c.Name = s.rename.name
-		return r.sequencePlan("ALTER SEQUENCE", c, edit{name: rel.Name})
-	}
 	r.setSequence(c, &s.options)
 	r.owner(c, &s.options)
 	return r.sequencePlan("ALTER SEQUENCE", c)

@@ -109,6 +109,9 @@ func (p *printer) constraint(c *constraint) {
 		}
 	case "CHECK":
 		p.w("CHECK (")
+		if c.notValid {
+			p.w(unlessOldRow)
+		}
 		p.expr(c.x)
 		p.w(")")
 	case "PRIMARY KEY", "UNIQUE":
@@ -127,6 +130,7 @@ func (p *printer) constraint(c *constraint) {
 			p.w(" ")
 		}
 		p.reference(c.ref)
+		p.referenceOptions(c)
 	}
 }
 
@@ -154,6 +158,9 @@ func (p *printer) reference(ref *reference) {
 	if ref.columns != nil {
 		p.w(" ")
 		p.columnList(ref.columns)
+	}
+	if ref.full {
+		p.w(" MATCH FULL")
 	}
 	if ref.onDelete != "" {
 		p.w(" ON DELETE ", ref.onDelete)

@@ -28,15 +28,17 @@ type Definition struct {
 
 // Constraint is a constraint of a table.
 type Constraint struct {
-	Kind    byte // as pg_constraint.contype: p, u, f, c
-	Name    string
-	Columns []string
-	Check   Text
-	Stored  string // the expression of a CHECK as the declaration has it
+	Kind     byte // as pg_constraint.contype: p, u, f, c
+	Name     string
+	Columns  []string
+	Check    Text
+	Stored   string // the expression of a CHECK as the declaration has it
+	NotValid bool
 	// For foreign keys:
 	Table              string
 	References         []string // the columns, nil for the primary key
 	OnDelete, OnUpdate byte     // as pg_constraint.confdeltype
+	MatchFull          bool
 	Deferrable         bool
 	Deferred           bool
 }
@@ -112,6 +114,9 @@ func (s *Schema) Define(table *Relation, sql string) Definition {
 	}
 	return p.def
 }
+
+// DefinitionOf is Define for the declaration of a table or view.
+func (s *Schema) DefinitionOf(rel *Relation) Definition { return s.Define(rel, rel.sql) }
 
 // definitionParser reads stored declarations. It accepts more than the planner, because databases of other programs were
 // declared in SQLite's own words.
@@ -220,6 +225,7 @@ func (p *definitionParser) constraint(column string) {
 		c.Kind = 'u'
 	case p.accept("check"):
 		p.expectOp("(")
+		c.NotValid = p.skipOldRow()
 		from := p.tok.pos
 		e := p.expr()
 		c.Kind, c.Check, c.Stored = 'c', p.show(e, from, boolType()), strings.TrimSpace(p.src[from:p.tok.pos])
@@ -238,6 +244,7 @@ func (p *definitionParser) constraint(column string) {
 	}
 	if c.Kind == 'f' {
 		p.foreignKey(&c)
+		p.referenceOptions(&c)
 	}
 	for p.accept("asc") || p.accept("desc") {
 	}
@@ -285,7 +292,7 @@ func (p *definitionParser) foreignKey(c *Constraint) {
 		case p.accept2("on", "update"):
 			c.OnUpdate = p.action()
 		case p.accept("match"):
-			p.advance()
+			c.MatchFull = p.label() == "full"
 		case p.accept2("not", "deferrable"):
 		case p.accept("deferrable"):
 			c.Deferrable = true

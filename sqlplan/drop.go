@@ -1,7 +1,7 @@
 package sqlplan
 
 import (
-	"fmt"
+	"cmp"
 	"slices"
 	"strings"
 
@@ -20,6 +20,9 @@ func (r *resolver) dropAll(s *drop) *Plan {
 		}
 		if slices.ContainsFunc(left, func(o *tableRef) bool { return sameName(o.name, t.name) }) {
 			continue
+		}
+		if rel := r.schema.find(t.name); rel != nil && r.schema.materializedBy(rel) != nil { // its table drops it
+			t = &tableRef{pos: t.pos, name: r.schema.materializedBy(rel).Name}
 		}
 		left = append(left, t)
 		if rel := r.schema.find(t.name); rel != nil && s.kind != "TRIGGER" {
@@ -53,7 +56,7 @@ func (r *resolver) dropAll(s *drop) *Plan {
 			continue
 		}
 		if rel := r.schema.find(one.names[0].name); rel != nil && !slices.Contains(s.names, one.names[0]) {
-			one.kind = kindWord(rel.Kind)
+			one.kind = r.schema.kindOf(rel)
 		}
 		left = slices.Delete(slices.Clone(left), next, next+1)
 		part := r.drop(&one)
@@ -65,13 +68,11 @@ func (r *resolver) dropAll(s *drop) *Plan {
 		return &Plan{}
 	}
 	plan := r.inParts("DROP "+s.kind, parts)
-	switch len(views) {
-	case 0:
-	case 1:
-		plan.Warnings = append(plan.Warnings, "drop cascades to view "+views[0].name)
-	default:
-		plan.Warnings = append(plan.Warnings, fmt.Sprintf("drop cascades to %d other objects", len(views)))
+	var cascaded []string
+	for _, t := range views {
+		cascaded = append(cascaded, base.describe(base.find(t.name)))
 	}
+	plan.Warnings = append(plan.Warnings, cascadeNotice(cascaded)...)
 	return plan
 }
 
@@ -82,6 +83,7 @@ func (r *resolver) isReferenced(rel *Relation) bool {
 
 // drops reports whether the statement drops the relation.
 func (r *resolver) drops(rel *Relation) bool {
+	rel = cmp.Or(r.schema.materializedBy(rel), rel)
 	return slices.ContainsFunc(r.dropped, func(d *Relation) bool { return sameName(d.Name, rel.Name) })
 }
 
@@ -90,6 +92,7 @@ func (r *resolver) dependentViews() (names []*tableRef) {
 	for i := 0; i < len(r.dropped); i++ {
 		for _, other := range r.schema.dependents[FoldName(r.dropped[i].Name)] {
 			if other.Kind == View && !r.drops(other) {
+				other = cmp.Or(r.schema.materializedBy(other), other)
 				r.dropped = append(r.dropped, other)
 				names = append(names, &tableRef{name: other.Name})
 			}

@@ -3,6 +3,7 @@ package sqlplan
 import (
 	"strings"
 
+	"github.com/quorate/quorate/internal/errcode"
 	"github.com/quorate/quorate/sqlplan/pgtype"
 )
 
@@ -18,10 +19,6 @@ func (*alterIndex) statement() {}
 func (p *parser) alterIndex() statement {
 	p.expect("index")
 	s := &alterIndex{ifExists: p.ifExists(), target: p.tableName()}
-	if p.accept2("rename", "to") {
-		s.to = p.nameAt()
-		return s
-	}
 	pos := p.tok.pos
 	if a := (alterAction{pos: pos}); !p.withoutEffect(&a) {
 		p.unsupported(pos, "ALTER INDEX … %s", strings.ToUpper(p.tok.text))
@@ -83,7 +80,13 @@ func (p *parser) addedConstraint(a *alterAction) bool {
 		*p = from
 		a.constraint = p.tableConstraint()
 	}
-	p.accept2("not", "valid") // the rows are checked all the same
+	x := &a.constraint
+	if x.notValid = p.accept2("not", "valid"); x.notValid && x.kind != "CHECK" && x.kind != "REFERENCES" {
+		p.stop(p.fail(x.pos, errcode.FeatureNotSupported, "%s constraints cannot be marked NOT VALID", x.kind))
+	}
+	for x.ref != nil && p.deferral(&x.ref.deferrable) {
+	}
+	p.accept2("no", "inherit")
 	return true
 }
 
@@ -117,8 +120,7 @@ func (p *parser) alteredColumn(a *alterAction) {
 			a.x = p.expr()
 		}
 	case p.accept2("set", "statistics"):
-		p.acceptOp("-")
-		p.advance()
+		p.settingItem()
 	case p.accept2("set", "storage"), p.accept2("set", "compression"):
 		p.label()
 	case p.is("set") && p.peek().isOp("("), p.is("reset") && p.peek().isOp("("):

@@ -14,6 +14,7 @@ type (
 		columns      []columnDef
 		constraints  []constraint
 		onCommit     *OnCommit
+		likes        []likeClause
 		withoutRowid bool
 		warnings     []string
 	}
@@ -70,7 +71,7 @@ type (
 	}
 	alterAction struct {
 		pos int
-		// ADD, DROP, TYPE, SET and DROP NOT NULL, SET and DROP DEFAULT, ADD, DROP and RENAME CONSTRAINT, VALIDATE, RENAME COLUMN,
+		// ADD, DROP, TYPE, SET and DROP NOT NULL, SET and DROP DEFAULT, ADD, ALTER, DROP and RENAME CONSTRAINT, VALIDATE, RENAME COLUMN,
 		// RENAME TABLE, IDENTITY, ADD and DROP IDENTITY; "" has no effect
 		kind        string
 		column      columnDef
@@ -91,22 +92,24 @@ type (
 		constraints []constraint
 	}
 	constraint struct {
-		pos     int
-		name    string
-		virtual bool   // GENERATED … VIRTUAL
-		serial  bool   // PRIMARY KEY AUTOINCREMENT
-		pseudo  bool   // columnDef.pseudo
-		kind    string // NOT NULL, NULL, DEFAULT, GENERATED, IDENTITY, PRIMARY KEY, UNIQUE, CHECK, REFERENCES
-		columns []nameAt
-		x       expr
-		ref     *reference
-		options *sequenceOptions // IDENTITY
+		pos      int
+		name     string
+		virtual  bool   // GENERATED … VIRTUAL
+		serial   bool   // PRIMARY KEY AUTOINCREMENT
+		pseudo   bool   // columnDef.pseudo
+		kind     string // NOT NULL, NULL, DEFAULT, GENERATED, IDENTITY, PRIMARY KEY, UNIQUE, CHECK, REFERENCES
+		columns  []nameAt
+		x        expr
+		ref      *reference
+		options  *sequenceOptions // IDENTITY
+		notValid bool
 		// deferrable are the words after UNIQUE that say when it is checked.
 		deferrable string
 	}
 	reference struct {
 		table              *tableRef
 		columns            []nameAt
+		full               bool // MATCH FULL
 		onDelete, onUpdate string
 		deferrable         string
 	}
@@ -145,6 +148,9 @@ func (p *parser) createObject(pos int, replace bool) statement {
 	switch {
 	case p.is("unlogged"):
 		p.advance()
+		if p.is("sequence") {
+			return p.createSequence()
+		}
 		const warning = "UNLOGGED has no effect: every table is replicated"
 		s := p.createTable()
 		switch x := s.(type) {
@@ -170,8 +176,6 @@ func (p *parser) createObject(pos int, replace bool) statement {
 		p.unsupported(pos, "CREATE CONSTRAINT TRIGGER")
 	case p.is("extension"):
 		return p.createExtension()
-	case p.is("materialized"):
-		p.unsupported(pos, "CREATE MATERIALIZED VIEW")
 	case p.tok.kind == tokWord:
 		p.unsupported(pos, "CREATE %s", strings.ToUpper(p.tok.text))
 	default:
@@ -199,7 +203,7 @@ func (p *parser) createTable() statement {
 	}
 	switch {
 	case p.is("partition"), p.is("of"):
-		p.unsupported(p.tok.pos, "CREATE TABLE … %s", strings.ToUpper(p.tok.text))
+		p.refuseOfTable("CREATE TABLE … " + strings.ToUpper(p.tok.text))
 	}
 	p.expectOp("(")
 	for !p.isOp(")") && p.err == nil {
@@ -218,10 +222,12 @@ func (p *parser) createTable() statement {
 
 func (p *parser) tableElement(s *createTable) {
 	switch {
-	case p.is("like") || p.is("exclude"):
-		p.unsupported(p.tok.pos, "%s in CREATE TABLE", strings.ToUpper(p.tok.text))
-	case p.is("constraint"), p.is("primary"), p.is("unique"), p.is("check"), p.is("foreign"):
+	case p.accept("like"):
+		s.likes = append(s.likes, p.likeClause(len(s.columns)))
+	case p.is("exclude") && (p.peek().isOp("(") || p.peek().is("using")),
+		p.is("constraint"), p.is("primary"), p.is("unique"), p.is("check"), p.is("foreign"):
 		s.constraints = append(s.constraints, p.tableConstraint())
+		p.accept2("not", "valid") // a new table has no rows
 	default:
 		s.columns = append(s.columns, p.columnDef())
 	}
@@ -230,7 +236,6 @@ func (p *parser) tableElement(s *createTable) {
 // tableOptions reads what follows the column list. PostgreSQL's storage parameters, WITH (…), have no effect.
 func (p *parser) tableOptions(s *createTable) {
 	for p.err == nil && p.tok.kind != tokEnd && !p.isOp(";") && !p.is("create") {
-		pos := p.tok.pos
 		switch {
 		case p.accept2("without", "oids"):
 		case p.accept2("without", "rowid"):
@@ -242,8 +247,9 @@ func (p *parser) tableOptions(s *createTable) {
 			p.advance()
 			p.skipParenthesis()
 			s.warnings = append(s.warnings, "storage parameters have no effect")
+		case p.accept2("tablespace", "pg_default"), p.accept2("using", "heap"):
 		case p.is("inherits"), p.is("partition"), p.is("tablespace"), p.is("using"):
-			p.unsupported(pos, "CREATE TABLE … %s", strings.ToUpper(p.tok.text))
+			p.refuseOfTable("CREATE TABLE … " + strings.ToUpper(p.tok.text))
 		default:
 			if !p.acceptOp(",") {
 				p.unexpected()
@@ -394,14 +400,25 @@ func (p *parser) computed(c *constraint) {
 	}
 }
 
-// indexOptions skips the storage parameters of a constraint's index.
+// indexOptions skips the options of a constraint's index that change no result.
 func (p *parser) indexOptions() {
+	p.distinctNulls()
+	if p.accept("include") {
+		p.names()
+	}
 	if p.is("with") && p.peek().isOp("(") {
 		p.advance()
 		p.skipParenthesis()
 	}
-	if p.is("include") || p.is("nulls") {
-		p.unsupported(p.tok.pos, "%s in a constraint", strings.ToUpper(p.tok.text))
+	if p.oneOf("USING INDEX TABLESPACE") != "" {
+		p.name()
+	}
+}
+
+// distinctNulls reads NULLS DISTINCT, which is the default.
+func (p *parser) distinctNulls() {
+	if !p.accept2("nulls", "distinct") && p.is("nulls") {
+		p.refuseOfTable("NULLS NOT DISTINCT")
 	}
 }
 
@@ -446,9 +463,7 @@ func (p *parser) tableConstraint() constraint {
 		p.keyOptions(&c)
 	case p.accept("unique"):
 		c.kind = "UNIQUE"
-		if p.is("nulls") {
-			p.unsupported(p.tok.pos, "NULLS NOT DISTINCT")
-		}
+		p.distinctNulls()
 		c.columns = p.names()
 		p.keyOptions(&c)
 	case p.accept("check"):
@@ -458,7 +473,7 @@ func (p *parser) tableConstraint() constraint {
 		p.expect("references")
 		c.ref = p.foreignKey()
 	case p.is("exclude"):
-		p.unsupported(p.tok.pos, "an exclusion constraint")
+		p.refuseOfTable("an exclusion constraint")
 	default:
 		p.unexpected()
 	}
@@ -478,8 +493,12 @@ func (p *parser) foreignKey() *reference {
 		case p.accept2("on", "update"):
 			ref.onUpdate = p.referentialAction()
 		case p.accept2("match", "simple"):
+		case p.accept2("match", "full"):
+			ref.full = true
+		case p.isOp("(") && ref.onDelete+ref.onUpdate != "":
+			p.unsupported(p.tok.pos, "an action for some columns of a foreign key").WithHint("Set them in a trigger.")
 		case p.is("match"):
-			p.unsupported(p.tok.pos, "MATCH FULL and MATCH PARTIAL")
+			p.unsupported(p.tok.pos, "MATCH PARTIAL")
 		case p.deferral(&ref.deferrable):
 		default:
 			return ref
@@ -553,8 +572,8 @@ func (p *parser) createView(replace bool) statement {
 	if p.isOp("(") {
 		s.columns = p.names()
 	}
-	if p.is("with") {
-		p.unsupported(p.tok.pos, "CREATE VIEW … WITH")
+	if p.accept("with") {
+		p.viewOptions()
 	}
 	p.expect("as")
 	s.query = p.query()
@@ -597,9 +616,7 @@ func (p *parser) drop() statement {
 	if s.kind == "TRIGGER" && p.accept("on") {
 		p.tableName()
 	}
-	if s.cascade = p.accept("cascade"); !s.cascade {
-		p.accept("restrict")
-	}
+	s.cascade = p.dropBehavior()
 	return s
 }
 
@@ -615,9 +632,7 @@ func (p *parser) truncate() statement {
 	if s.restart = p.accept("restart"); s.restart || p.accept("continue") {
 		p.expect("identity")
 	}
-	if s.cascade = p.accept("cascade"); !s.cascade {
-		p.accept("restrict")
-	}
+	s.cascade = p.dropBehavior()
 	return s
 }
 
@@ -668,9 +683,7 @@ func (p *parser) alterAction() alterAction {
 		}
 		a.conditional = p.ifExists()
 		a.name = p.nameAt()
-		if a.cascade = p.accept("cascade"); !a.cascade {
-			p.accept("restrict")
-		}
+		a.cascade = p.dropBehavior()
 	case p.accept2("rename", "to"):
 		a.kind, a.to = "RENAME TABLE", p.nameAt()
 	case p.accept2("rename", "constraint"):
@@ -679,6 +692,10 @@ func (p *parser) alterAction() alterAction {
 		a.to = p.nameAt()
 	case p.accept2("validate", "constraint"):
 		a.kind, a.name = "VALIDATE", p.nameAt()
+	case p.accept2("alter", "constraint"):
+		a.kind, a.name = "ALTER CONSTRAINT", p.nameAt()
+		for p.deferral(&a.constraint.deferrable) {
+		}
 	case p.accept("alter"):
 		p.accept("column")
 		a.name = p.nameAt()
@@ -692,7 +709,7 @@ func (p *parser) alterAction() alterAction {
 		a.to = p.nameAt()
 	case p.tok.kind == tokWord:
 		word := strings.ToUpper(p.tok.text)
-		p.unsupported(a.pos, "ALTER TABLE … %s", word)
+		p.refuseOfTable("ALTER TABLE … " + word)
 	default:
 		p.unexpected()
 	}

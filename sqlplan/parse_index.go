@@ -35,10 +35,7 @@ func (p *parser) createIndex() statement {
 		p.expectOp(")")
 		s.columns, s.included = append(s.columns, included...), len(included)
 	}
-	if p.accept2("nulls", "distinct") {
-	} else if p.is("nulls") {
-		p.unsupported(p.tok.pos, "NULLS NOT DISTINCT")
-	}
+	p.distinctNulls()
 	if p.is("with") && p.peek().isOp("(") {
 		p.advance()
 		p.skipParenthesis()

@@ -16,7 +16,6 @@ type (
 	alterSequence struct {
 		target   *tableRef
 		ifExists bool
-		rename   *nameAt // RENAME TO, nil for the options
 		options  sequenceOptions
 	}
 	// sequenceOptions are those of CREATE and ALTER SEQUENCE and of identity columns. nil: not given.
@@ -54,15 +53,6 @@ func (p *parser) alterSequence() statement {
 	p.expect("sequence")
 	s := &alterSequence{ifExists: p.ifExists(), target: p.tableName()}
 	s.options.pos = p.tok.pos
-	switch {
-	case p.accept2("rename", "to"):
-		to := p.nameAt()
-		s.rename = &to
-		return s
-	case p.is("owner") && p.peek().is("to"), p.is("set"):
-		p.unsupported(p.tok.pos, "ALTER SEQUENCE … %s", map[bool]string{true: "SET", false: "OWNER TO"}[p.is("set")])
-		return s
-	}
 	if !p.sequenceOption(&s.options) {
 		p.unexpected()
 	}

@@ -300,6 +300,11 @@ func (p *printer) fromItem(f fromItem) {
 			p.alias(x.item.emit, x.cte.emit)
 			return
 		}
+		if x.item.zoned != nil {
+			p.expr(x.item.zoned)
+			p.alias(x.item.emit, "")
+			return
+		}
 		if x.item.relation.Catalog {
 			p.w("pg_catalog.")
 		}

@@ -20,8 +20,8 @@ func (r *resolver) target(t *tableRef) *rangeItem {
 			WithDetail("Quorate keeps its own state there.")
 		return nil
 	}
-	if rel.Kind == SequenceRelation {
-		r.fail(t.pos, errcode.WrongObjectType, "cannot change sequence \"%s\"", rel.Name)
+	if kind := r.schema.kindOf(rel); kind == "SEQUENCE" || kind == materializedView && !r.filling {
+		r.fail(t.pos, errcode.WrongObjectType, "cannot change %s \"%s\"", strings.ToLower(kind), rel.Name)
 		return nil
 	}
 	name := t.alias

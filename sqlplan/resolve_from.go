@@ -129,7 +129,9 @@ func (r *resolver) tableRef(x *tableRef, sc *scope) fromItem {
 		return r.sequenceRef(x, rel, sc)
 	}
 	r.reads = append(r.reads, rel)
+	r.checkFilled(x.pos, rel)
 	x.item = namedItem(rel, x)
+	x.item.zoned = r.zonedView(x.pos, rel)
 	r.renameColumns(x.item, x.columns, x.pos)
 	r.addItem(x.item, x.pos, sc)
 	return x

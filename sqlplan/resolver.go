@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/errcode"
+	"github.com/quorate/quorate/internal/feature"
 	"github.com/quorate/quorate/sqlplan/pgtime"
 	"github.com/quorate/quorate/sqlplan/pgtype"
 )
@@ -50,6 +51,7 @@ type resolver struct {
 	dropped  []*Relation // by this DROP or TRUNCATE
 	stepped  bool        // the statement gets Plan.Steps
 
+	filling bool // the statement may write to a materialized view
 	// For SQL of the program itself (catalog.go):
 	own       int    // how deep it is nested
 	arguments []expr // of the inlined function
@@ -111,7 +113,7 @@ func (r *resolver) usesTimeZone(pos int) {
 
 // session returns a reference to a session value, which becomes a parameter after those of the user.
 func (r *resolver) session(pos int, which SessionValue) expr {
-	if r.inDefault && which == TimeZone {
+	if (r.inDefault || r.stored == "a view" && r.schema.Level >= feature.ClockReset) && which == TimeZone {
 		return &emitCall{node: node{pos, pgtype.Of(pgtype.Text)}, name: zoneFunction}
 	}
 	if r.stored != "" {
@@ -184,6 +186,7 @@ type rangeItem struct {
 	columns  []rangeColumn
 	optional bool // an outer join may fill its columns with NULL
 	xmax     *rangeColumn
+	zoned    expr // resolver.zonedView
 	xmaxUsed bool
 	covered  bool         // a join has its columns: only qualified names find them here
 	whole    *rangeColumn // of a function: its result, which the item's name stands for

@@ -131,6 +131,13 @@ func (rel *Relation) ReadDeclaration(sql string) {
 	if rel.Kind == Index || rel.Kind == SequenceRelation {
 		return
 	}
+	if rel.Kind == View {
+		tokens := storedTokens(sql)
+		for _, i := range fromNames(tokens) {
+			rel.references = append(rel.references, FoldName(tokens[i].text))
+		}
+		return
+	}
 	l := lexer{src: sql}
 	var before, first token
 	for {
@@ -140,7 +147,6 @@ func (rel *Relation) ReadDeclaration(sql string) {
 		}
 		isName := t.kind == tokWord || t.kind == tokQuoted
 		if isName && before.is("references") ||
-			isName && rel.Kind == View && (before.is("from") || before.is("join") || before.isOp(",") || before.isOp("(")) ||
 			rel.Kind == VirtualTable && before.isOp("=") && first.is("content") { // a name or a string
 			rel.references = append(rel.references, FoldName(t.text))
 		}
@@ -170,7 +176,7 @@ type Column struct {
 	Identity   bool   // SQLite numbers it if it is left out: INTEGER PRIMARY KEY, with or without AUTOINCREMENT
 	Inexact    bool   // a numeric that is stored as INTEGER or REAL; in a view: that may be
 	Generated  bool   // GENERATED ALWAYS AS (…)
-	Hidden     bool   // a virtual table's hidden column
+	Hidden     bool   // a virtual table's hidden column, or NoColumn
 }
 
 // RowIDColumn returns the last column of a full text index, which SQLite does not list. It joins the index to the
@@ -211,13 +217,14 @@ const (
 	CommentOnDatabase
 	ReplaceDeclaration // Relation gets the declaration of the table NewName
 	ReplaceTable       // and its rows, and NewName gets those of Relation
-	RenameIndex        // the index Relation is called NewName now
+	RenameIndex        // the index or view Relation is called NewName now
 	DefineSequence     // creates the sequence with the key Relation, or changes it; NewName is a SequenceChange
 	DropSequence       // with the key Relation
 	DefineType         // creates a type, or changes the one with its number; NewName is its definition
 	DropType           // with the key Relation
 	CommentOnType
 	DefineNamespace // creates, changes or drops a database or schema; NewName is its definition
+	CopyComments    // the columns of Relation get the comments on those of NewName
 )
 
 // ReplacementPrefix begins the names of tables that replace others (ReplaceTable). Errors name the replaced one.

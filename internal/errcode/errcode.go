@@ -67,6 +67,7 @@ const (
 	DuplicateCursor              Code = "42P03"
 	DuplicatePreparedStatement   Code = "42P05"
 	DuplicateDatabase            Code = "42P04"
+	InvalidObjectDefinition      Code = "42P17"
 	InvalidSchemaDefinition      Code = "42P15"
 	ReservedName                 Code = "42939"
 	DuplicateSchema              Code = "42P06"

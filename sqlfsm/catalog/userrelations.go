@@ -89,8 +89,13 @@ func (t *table) numbers(columns []string) []value.Value {
 func (f *filler) relation(r *sqlplan.Relation, o *Object, def sqlplan.Definition, indexes, triggers []*Object) {
 	t := &table{Relation: r, def: def}
 	kind, am := "r", int64(heapOID)
-	if r.Kind == sqlplan.View {
+	query, filled := f.schema.QueryOf(r)
+	if query != nil {
+		kind, t.def = "m", f.schema.DefinitionOf(query)
+	} else if r.Kind == sqlplan.View {
 		kind, am = "v", 0
+	}
+	if kind != "r" {
 		rule := f.ownOID(t, 0, false)
 		f.depends(pgRewriteOID, rule, int64(r.OID), 0, "i")
 		for _, used := range t.def.Reads { // pg_dump creates them before the view
@@ -119,7 +124,7 @@ func (f *filler) relation(r *sqlplan.Relation, o *Object, def sqlplan.Definition
 	f.insert("pg_class", "reltype, "+classColumns, value.Int(f.ownOID(t, rowTypePlace, false)),
 		value.Int(int64(r.OID)), value.String(r.Name), value.Int(publicOID), value.Int(ownerOID), value.Int(am),
 		value.Int(fileNode(r)), value.Float(-1), value.Bool(indexed), value.String("p"), value.String(kind), value.Int(int64(columns)), value.Int(int64(checks)),
-		value.Bool(r.Kind == sqlplan.View), value.Bool(references || len(triggers) > 0), value.Bool(true), value.String(replicaIdentity(r)), value.String(r.Name))
+		value.Bool(kind != "r"), value.Bool(references || len(triggers) > 0), value.Bool(filled || query == nil), value.String(replicaIdentity(r)), value.String(r.Name))
 }
 
 func count(yes bool) int {
@@ -279,12 +284,18 @@ func (f *filler) constraint(t *table, c *sqlplan.Constraint, place int, name str
 		}
 		referenced, confkey = int64(other.OID), pgtype.StoredArray(to.numbers(c.References))
 		onUpdate, onDelete, match = string(c.OnUpdate), string(c.OnDelete), "s"
+		if c.MatchFull {
+			match = "f"
+		}
 		operators = f.equality(t, c.Columns)
 		text := foreignKey(c, other)
 		def = sqlplan.Text{Plain: text, Pretty: text}
 	}
+	if c.NotValid {
+		def = both(def, func(s string) string { return s + " NOT VALID" })
+	}
 	f.insert("pg_constraint", constraintColumns, value.Int(oid), value.String(name), value.Int(publicOID), value.String(string(c.Kind)),
-		value.Bool(c.Deferrable), value.Bool(c.Deferred), value.Bool(true), value.Int(int64(t.OID)), value.Int(index), value.Int(referenced),
+		value.Bool(c.Deferrable), value.Bool(c.Deferred), value.Bool(!c.NotValid), value.Int(int64(t.OID)), value.Int(index), value.Int(referenced),
 		value.String(onUpdate), value.String(onDelete), value.String(match), value.Bool(true), value.Bool(c.Kind != 'c'),
 		pgtype.StoredArray(t.numbers(c.Columns)), confkey, operators, operators, operators, conbin, texts(def))
 }
@@ -315,12 +326,14 @@ func primaryKey(r *sqlplan.Relation) []string {
 
 // foreignKey returns the definition of a foreign key.
 func foreignKey(c *sqlplan.Constraint, other *sqlplan.Relation) string {
-	actions := map[byte]string{'c': "CASCADE", 'r': "RESTRICT", 'n': "SET NULL", 'd': "SET DEFAULT"}
 	s := "FOREIGN KEY (" + names(c.Columns) + ") REFERENCES " + sqlplan.Qualified(other.Name) + "(" + names(c.References) + ")"
-	if a := actions[c.OnUpdate]; a != "" {
+	if c.MatchFull {
+		s += " MATCH FULL"
+	}
+	if a := sqlplan.ActionWords[c.OnUpdate]; a != "" {
 		s += " ON UPDATE " + a
 	}
-	if a := actions[c.OnDelete]; a != "" {
+	if a := sqlplan.ActionWords[c.OnDelete]; a != "" {
 		s += " ON DELETE " + a
 	}
 	if c.Deferrable {

@@ -33,6 +33,11 @@ FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamesp
   LEFT JOIN pg_catalog.pg_rewrite r ON r.ev_class = c.oid
 WHERE c.relkind = 'v';
 
+CREATE VIEW pg_catalog.pg_matviews AS
+SELECT n.nspname, c.relname, pg_get_userbyid(c.relowner), NULL, c.relhasindex, c.relispopulated, pg_get_viewdef(c.oid)
+FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
+WHERE c.relkind = 'm';
+
 CREATE VIEW pg_catalog.pg_indexes AS
 SELECT n.nspname, c.relname, i.relname, NULL, quorate_qualify(x.quorate_definition[1])
 FROM pg_catalog.pg_index x JOIN pg_catalog.pg_class c ON c.oid = x.indrelid JOIN pg_catalog.pg_class i ON i.oid = x.indexrelid
