@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/quorate/quorate/internal/errcode"
+	"github.com/quorate/quorate/sqlplan"
 	"github.com/quorate/quorate/sqlplan/pgfunc"
 )
 
@@ -172,7 +173,7 @@ func (s *session) runCall(p *portal, maxRows uint32) error {
 		return err
 	}
 	s.tx.steps = append(s.tx.steps, step{portal: p, maxRows: maxRows})
-	p.state = portalQueued
+	p.state, s.tx.writes = portalQueued, p.plan.Kind == sqlplan.Write
 	return s.closeView()
 }
 

@@ -29,7 +29,7 @@ type Server struct {
 	// end at their next message. It is called for every message. nil: always available.
 	Available func() *errcode.Error
 
-	// Version is Quorate's version. server_version is "15.0 (Quorate VERSION)"; drivers use its first number. Empty:
+	// Version is Quorate's version. server_version is "15.18 (Quorate VERSION)"; drivers use its first number. Empty:
 	// "dev".
 	Version string
 

@@ -2,7 +2,6 @@ package pgwire
 
 import (
 	"cmp"
-	"encoding/json"
 	"strconv"
 	"strings"
 	"time"
@@ -41,14 +40,6 @@ func (s *session) runPortal(p *portal, maxRows uint32, several bool) error {
 					return err
 				}
 			}
-			for _, setting := range p.plan.Settings {
-				if n := setting.Parameter; n > 0 {
-					setting.Value, setting.Default = p.params[n-1].Text(), p.params[n-1].IsNull()
-				}
-				if err := s.set(setting, several); err != nil {
-					return err
-				}
-			}
 		}
 		return s.enqueue(p, maxRows)
 	}
@@ -84,6 +75,7 @@ func (s *session) sessionCommand(p *portal, several bool) error {
 		if settings == nil {
 			settings = []sqlplan.Setting{plan.Setting}
 		}
+		err = s.beforeSet()
 		for i := 0; i < len(settings) && err == nil; i++ {
 			err = s.set(settings[i], several || s.block != nil)
 		}
@@ -125,6 +117,9 @@ func (s *session) sessionCommand(p *portal, several bool) error {
 // set executes SET and RESET. An error later in the transaction undoes them.
 func (s *session) set(setting sqlplan.Setting, several bool) error {
 	name := strings.ToLower(setting.Name)
+	if err := s.checkRole(name, setting); err != nil {
+		return err
+	}
 	if name == "transaction_isolation" && s.block != nil && s.block.queried {
 		if current, _ := s.setting(name); !strings.EqualFold(setting.Value, current) {
 			return errcode.Newf(errcode.ActiveSQLTransaction, "SET TRANSACTION ISOLATION LEVEL must be called before any query")
@@ -296,36 +291,6 @@ func (s *session) resultColumns(plan *sqlplan.Plan) []sqlplan.ResultColumn {
 	return []sqlplan.ResultColumn{column(name)}
 }
 
-// allSettings returns sqlplan.Settings.
-func (s *session) allSettings() value.Value {
-	var rows [][]string
-	add := func(name, about string, changeable string) {
-		if current, ok := s.setting(name); ok {
-			rows = append(rows, []string{name, current, about, changeable})
-		}
-	}
-	for i := range settingTable {
-		def := &settingTable[i]
-		if def.check != nil {
-			add(def.name, def.about, "1")
-		} else {
-			add(def.name, def.about, "0")
-		}
-	}
-	for _, values := range []map[string]string{s.settings.startup, s.settings.session} {
-		for name := range values {
-			if settingByName[name] == nil {
-				add(name, "", "1") // the client's own
-			}
-		}
-	}
-	text, err := json.Marshal(rows)
-	if err != nil {
-		panic(err) // strings always have a JSON form
-	}
-	return value.TextBytes(text)
-}
-
 // setting returns the value of a setting for SHOW, and false if it does not exist.
 func (s *session) setting(name string) (string, bool) {
 	switch strings.ToLower(name) {
@@ -339,7 +304,7 @@ func (s *session) setting(name string) (string, bool) {
 		canonical, _ := duration(strconv.FormatInt(s.server.QuorumTimeout.Milliseconds(), 10))
 		return canonical, true
 	case "server_version":
-		return "15.0 (Quorate " + s.server.Version + ")", true
+		return sqlplan.PostgresVersion + " (Quorate " + s.server.Version + ")", true
 	case "session_authorization":
 		return s.user, true
 	case "transaction_isolation":

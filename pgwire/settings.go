@@ -30,7 +30,7 @@ var reported = []string{
 }
 
 // settingTable has all settings, in the order of SHOW ALL. Method session.setting computes the values of some.
-var settingTable = slices.SortedFunc(slices.Values(slices.Concat(sessionSettings, plannerSettings())), func(a, b setting) int {
+var settingTable = slices.SortedFunc(slices.Values(slices.Concat(sessionSettings, acceptedSettings())), func(a, b setting) int {
 	return strings.Compare(strings.ToLower(a.name), strings.ToLower(b.name))
 })
 
@@ -66,13 +66,13 @@ var sessionSettings = []setting{
 	{"quorate.quorum_timeout", "", nil, "Shows how long a statement waits for a quorum."},
 	{"quorate.read_consistency", "linearizable", readConsistency, "Sets how fresh a read must be: linearizable or stale."},
 	{"quote_all_identifiers", "off", boolean, "Has no effect."},
-	{"role", "none", oneOf("none"), "Sets the current role."},
+	{"role", "none", anyText, "Sets the current role."},
 	{"row_security", "on", boolean, "Has no effect: there are no policies."},
 	{"search_path", sqlplan.DefaultSearchPath, anyText, "The schemas in which names without one are looked up."},
 	{"server_encoding", "UTF8", nil, "Shows the server's character set encoding."},
 	{"server_version", "", nil, "Shows the server version."},
-	{"server_version_num", "150000", nil, "Shows the server version as an integer."},
-	{"session_authorization", "", nil, "Shows the session user."},
+	{"server_version_num", sqlplan.PostgresVersionNumber, nil, "Shows the server version as an integer."},
+	{"session_authorization", "", anyText, "Shows the session user."},
 	{"standard_conforming_strings", "on", only("standard_conforming_strings", "on"), "Causes '...' strings to treat backslashes literally: on."},
 	{"statement_timeout", "0", duration, "Cancels a statement that takes longer than this; not a write that is in the log already."},
 	{"superuser_reserved_connections", "", nil, "Shows how many sessions are reserved for clients on the node's own machine."},
@@ -130,11 +130,23 @@ func (s *settings) set(name, value string) *errcode.Error {
 			value = style.DateStyle()
 		}
 	}
+	s.introduce(name)
 	return assign(s.session, name, value)
+}
+
+// introduce makes a custom setting exist for the rest of the session. After RESET and ROLLBACK it is empty.
+func (s *settings) introduce(name string) {
+	name = strings.ToLower(name)
+	if _, known := s.startup[name]; !known && isCustom(name) {
+		s.startup[name] = ""
+	}
 }
 
 // setDefault sets the value that RESET restores.
 func (s *settings) setDefault(name, value string) *errcode.Error {
+	if strings.EqualFold(name, "role") && !strings.EqualFold(value, "none") || strings.EqualFold(name, "session_authorization") {
+		return cannotChange(settingByName[strings.ToLower(name)])
+	}
 	return assign(s.startup, name, value)
 }
 
@@ -146,6 +158,7 @@ func (s *settings) reset(name string) *errcode.Error {
 	} else if def == nil && !isCustom(name) {
 		return unrecognized(name)
 	}
+	s.introduce(name)
 	delete(s.session, name)
 	return nil
 }

@@ -196,11 +196,6 @@ func (t *Transaction) parts() iter.Seq[*transactionPart] {
 func (t *Transaction) Query(b sqlplan.Bound) (*Rows, error) {
 	t.reader.mu.Lock()
 	err := t.ready(b.Plan)
-	if err == nil && b.Plan.Catalog && t.reader.catalog != nil && (t.reader.catalog != t.shown || t.reader.database != b.Plan.Database) {
-		// SQLite cannot detach what the open transaction has read.
-		t.w.undo()
-		err = errors.Join(t.reader.detachCatalog(), t.remake(false))
-	}
 	if err == nil && t.numbers.loaded && len(t.numbers.own) > 0 {
 		err = t.w.saveSequences() // the query may read their rows
 	}
@@ -235,7 +230,17 @@ func (t *Transaction) ready(plan *sqlplan.Plan) error {
 	if plan.SchemaVersion != t.shown.schema.Version {
 		return ErrSchemaChanged
 	}
-	return nil
+	if !plan.Catalog {
+		return nil
+	}
+	if t.reader.catalog != nil && (t.reader.catalog != t.shown || t.reader.database != plan.Database) {
+		// SQLite cannot detach what the open transaction has read.
+		t.w.undo()
+		if err := errors.Join(t.reader.detachCatalog(), t.remake(false)); err != nil {
+			return err
+		}
+	}
+	return t.attachCatalog(plan.Database)
 }
 
 // Execute executes a statement that writes. Keep or Undo must follow before the next one. After an error it has changed
@@ -258,7 +263,7 @@ func (t *Transaction) Execute(b sqlplan.Bound) (result value.Result, err error) 
 	if err := w.runOwn(w.own.savepoint); err != nil {
 		return result, t.explainWrite(err)
 	}
-	t.before = t.shown
+	t.before, t.reader.session = t.shown, b.Session
 	s := statement{schema: b.Plan.Schema, hasRows: b.Plan.Columns != nil, sql: []byte(b.Plan.SQL), types: b.Plan.Types, args: b.Args}
 	t.last = &transactionPart{}
 	w.events, w.notified = w.events[:0], notifications{}

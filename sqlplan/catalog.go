@@ -47,12 +47,9 @@ func (r *resolver) catalogRef(x *tableRef, sc *scope) fromItem {
 	if c == nil {
 		return nil
 	}
-	if r.write {
-		r.unsupported(x.pos, "reading %s.%s in a statement that writes", schema, x.name).
-			WithHint("Read it first, and give the statement what you have read.")
+	if !r.onlyHere(x.pos, "reading "+schema+"."+x.name) {
 		return x
 	}
-	r.local = true
 	name := x.alias
 	if name == "" {
 		name = x.name
@@ -234,12 +231,9 @@ func (r *resolver) withArguments(x *call, f *catalogFunction, resolve func()) {
 	if r.err != nil {
 		return
 	}
-	if r.write {
-		r.unsupported(x.pos, "%s() in a statement that writes", x.name).
-			WithHint("Ask for it first, and give the statement the answer.")
+	if !r.onlyHere(x.pos, x.name+"()") {
 		return
 	}
-	r.local = true
 	r.separately(func() {
 		r.arguments = arguments
 		resolve()

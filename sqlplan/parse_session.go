@@ -56,9 +56,11 @@ func (p *parser) set() statement {
 	case p.is("names"):
 		p.advance()
 		s.setting.Name = "client_encoding"
-	case p.is("role") || p.is("authorization"):
-		p.unsupported(p.tok.pos, "SET %s", strings.ToUpper(p.tok.text))
-		return s
+	case p.is("role") && !p.peek().isOp("=") && !p.peek().is("to") && !p.peek().isOp("."):
+		p.advance()
+		s.setting.Name = "role"
+	case p.accept("authorization"), p.accept2("session", "authorization"):
+		s.setting.Name = "session_authorization"
 	default:
 		s.setting.Name = p.settingName()
 		if !p.accept("to") {
@@ -113,8 +115,8 @@ func (p *parser) timeZoneValue(s *Setting) {
 	switch {
 	case p.accept("local"), p.accept("default"):
 		s.Default = true
-	case p.is("interval"):
-		p.unsupported(p.tok.pos, "SET TIME ZONE with an interval").WithHint("Name the zone, as in 'Europe/Berlin'.")
+	case p.accept("interval"):
+		s.Value = p.zoneInterval()
 	default:
 		s.Value = p.settingItem()
 	}

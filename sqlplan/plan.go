@@ -52,17 +52,17 @@ type Plan struct {
 	// Tableless is set for a Read that uses no table or view. Its result does not depend on what the node has
 	// applied.
 	Tableless bool
-	// Catalog is set for a Read of the system catalogues.
+	// Catalog is set if the statement reads the system catalogues.
 	Catalog bool
 	// Database is the object id of the session's database.
 	Database uint32
 	// DatabaseChange is set for CREATE, ALTER and DROP DATABASE.
 	DatabaseChange *DatabaseChange
-	// Local is set for a Read that only this node can execute. It cannot be in a command with statements that write,
+	// Local is set for a statement that only this node can execute. It cannot be in a command,
 	// because all members execute those: it reads the system catalogues or the session's settings, or it uses what the
 	// cluster's feature level does not include yet.
 	Local bool
-	// Calls is set for a Read that calls functions of the client's session (pgfunc.Session). It changes more than its result
+	// Calls is set for a statement that calls functions of the client's session (pgfunc.Session). It changes more than its result
 	// shows, and may wait for other sessions. So it is executed once, and by itself.
 	Calls bool
 	// Schema is set for DDL, which changes the schema version.
@@ -84,7 +84,7 @@ type Plan struct {
 	Setting Setting
 	// Chain is set for COMMIT AND CHAIN and ROLLBACK AND CHAIN.
 	Chain bool
-	// Settings are those that a Read changes by set_config(), and the modes of BEGIN and SET TRANSACTION.
+	// Settings are the modes of BEGIN and SET TRANSACTION.
 	Settings []Setting
 	Prepared *Prepared
 	Cursor   *Cursor
@@ -126,15 +126,14 @@ const (
 	CurrentUser SessionValue = iota + 1
 	TimeZone
 	ApplicationName
-	BackendPID // not allowed in writes
-	InRecovery // true on followers; not allowed in writes
-	// Settings are all settings of the session, as a JSON array of [name, value, description, can be changed]. Statements
-	// that write cannot use them.
+	BackendPID
+	InRecovery // true on followers
+	// Settings are all settings of the session, as a JSON array of rows (sessionTables).
 	Settings
 	// TransactionID is what quorate_transaction_id() returns: NULL outside of an interactive transaction that can write.
 	TransactionID
 	// Activity are the sessions of this node, and Locks what they have locked, as JSON arrays of rows (resolve_set.go).
-	// Statements that write cannot use them, nor StartTime, the time at which the node has started.
+	// StartTime is the time at which the node has started.
 	Activity
 	Locks
 	StartTime
@@ -142,7 +141,7 @@ const (
 	Cursors
 	Statements
 	Copies
-	// Channels are those to which the session listens, as an array. Statements that write cannot use them.
+	// Channels are those to which the session listens, as an array.
 	Channels
 	// Notifier is the process id of the session, for notifications.
 	Notifier
@@ -152,12 +151,10 @@ const (
 
 // Setting is the operand of SET, RESET and SHOW. Package pgwire checks the name.
 type Setting struct {
-	Name  string // lower case; "all" for SHOW ALL and RESET ALL
-	Value string // SET: the value; lists joined by ", "
-	// Parameter is the number of the parameter that is the value, 0 if Value is.
-	Parameter int
-	Default   bool // SET … TO DEFAULT, RESET
-	Local     bool // SET LOCAL
+	Name    string // lower case; "all" for SHOW ALL and RESET ALL
+	Value   string // SET: the value; lists joined by ", "
+	Default bool   // SET … TO DEFAULT, RESET
+	Local   bool   // SET LOCAL
 }
 
 // ResultColumn describes one column of a result, as RowDescription does.

@@ -2,7 +2,6 @@ package sqlplan
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/quorate/quorate/internal/errcode"
@@ -65,7 +64,7 @@ func (r *resolver) call(x *call, sc *scope) expr {
 	}
 	f = f.At(r.schema.Level)
 	r.local = r.local || f.Since > r.schema.Level || f.Session
-	r.acts = r.acts || f.Session || f.Notifier
+	r.acts = r.acts || f.Session && f.Name != "current_setting" || f.Notifier
 	if f.Session && !r.callsSession(x) {
 		return x
 	}
@@ -149,10 +148,6 @@ func (r *resolver) plannerFunction(x *call, sc *scope) (expr, bool) {
 			t := r.expr(x.args[0], sc).base().typ
 			return constantText(r.schema.path.readable(r.schema.Types.nameTypes(operandName(t), "")), pgtype.Text), true
 		}
-	case "set_config":
-		if e := r.setConfig(x, sc); e != nil {
-			return e, true
-		}
 	case "nextval", "setval", "currval", "lastval":
 		if e := r.sequenceFunction(x, sc); e != nil {
 			return e, true
@@ -163,69 +158,6 @@ func (r *resolver) plannerFunction(x *call, sc *scope) (expr, bool) {
 		return x, true
 	}
 	return nil, false
-}
-
-// serverVersion is the result of version(). Clients look for the number after "PostgreSQL".
-const serverVersion = "PostgreSQL 15.0 (Quorate) on Linux, compiled by Go, 64-bit"
-
-// currentSetting resolves current_setting() for settings whose value the planner or the session knows.
-func (r *resolver) currentSetting(x *call) expr {
-	var name string
-	if len(x.args) == 1 || len(x.args) == 2 {
-		if c, ok := x.args[0].(*constant); ok {
-			name = strings.ToLower(c.val.Text())
-		}
-	}
-	switch name {
-	case "timezone":
-		return r.session(x.pos, TimeZone)
-	case "application_name":
-		return r.session(x.pos, ApplicationName)
-	case "transaction_read_only", "default_transaction_read_only":
-		return text(x.pos, "off")
-	case "transaction_isolation", "default_transaction_isolation":
-		if r.write {
-			return text(x.pos, "serializable")
-		}
-	case "standard_conforming_strings", "integer_datetimes":
-		return text(x.pos, "on")
-	case "server_encoding", "client_encoding":
-		return text(x.pos, "UTF8")
-	case "search_path":
-		return text(x.pos, r.schema.path.Setting())
-	}
-	return nil // functions.sql has it
-}
-
-// setConfig resolves set_config(name, value, is_local), which changes the session before the query runs. The value can be
-// a parameter.
-func (r *resolver) setConfig(x *call, sc *scope) expr {
-	var args [3]string
-	var parameter *param
-	for i := range x.args {
-		if i == 1 && len(x.args) == len(args) && !r.write {
-			x.args[i] = r.coerce(r.expr(x.args[i], sc), pgtype.Of(pgtype.Text), implicit)
-			if p, ok := x.args[i].(*param); ok {
-				parameter = p
-				continue
-			}
-		}
-		c, ok := x.args[i].(*constant)
-		if len(x.args) != len(args) || !ok || c.val.IsNull() || r.write {
-			return nil // functions.sql has it
-		}
-		if args[i] = c.val.Text(); c.typ.OID == pgtype.Bool {
-			args[i] = strconv.FormatInt(c.val.Int(), 10)
-		}
-	}
-	r.local = true
-	setting := Setting{Name: strings.ToLower(args[0]), Value: args[1], Local: args[2] == "1" || args[2] == "true" || args[2] == "t"}
-	var result expr = text(x.pos, args[1])
-	if parameter != nil {
-		setting.Parameter, result = parameter.n, parameter
-	}
-	r.settings = append(r.settings, setting)
-	return result
 }
 
 // unifyCall gives COALESCE, NULLIF, GREATEST and LEAST their type. The arguments are resolved already.
@@ -346,17 +278,8 @@ func (r *resolver) notYet(pos int, what string) {
 
 // callsSession records a call of a function that needs the client's session, and reports whether it can be called here.
 func (r *resolver) callsSession(x *call) bool {
-	if r.write {
-		r.unsupported(x.pos, "%s() in a statement that writes", x.name).
-			WithHint("Call it in a query of its own.")
-		return false
-	}
-	if r.stored != "" {
-		r.unsupported(x.pos, "%s() in %s", x.name, r.stored)
-		return false
-	}
-	r.calls = true
-	return true
+	r.calls = r.calls || x.name != "current_setting" // which changes nothing
+	return r.onlyHere(x.pos, x.name+"()")
 }
 
 func (r *resolver) matchesAny(candidates []*pgfunc.Function, x *call) bool {

@@ -6,8 +6,7 @@ import "github.com/quorate/quorate/sqlplan/pgtype"
 func (r *resolver) castToReg(x *cast, e expr) expr {
 	from := e.base().typ.OID
 	switch {
-	case r.write:
-		r.unsupported(x.pos, "a cast to %s in a statement that writes", formatType(x.to))
+	case r.write && !r.onlyHere(x.pos, "a cast to "+formatType(x.to)):
 		return x
 	case from != pgtype.Unknown && !isText(from):
 		return r.coerce(e, x.to, explicit)

@@ -52,6 +52,7 @@ func (s *Schema) Plan(text string, o Options) (*Plan, error) {
 		r.params = append(r.params, pgtype.Of(oid))
 	}
 	plan := r.plan(statement)
+	r.keepLocal(plan)
 	if r.err == nil && s.Level < feature.ClockReset {
 		r.checkNameCase(plan)
 	}
@@ -234,7 +235,7 @@ func (r *resolver) plan(s statement) *Plan {
 		plan.ScanOrder = r.scanOrder
 		plan.Columns = r.resultColumns(cols)
 		plan.Tableless = !r.tables
-		plan.Catalog, plan.Local, plan.Calls, plan.Settings = r.catalog, r.local, r.calls, r.settings
+		plan.Catalog, plan.Local, plan.Calls = r.catalog, r.local, r.calls
 		return plan
 	case *insertStatement, *updateStatement, *deleteStatement:
 		return r.planChange(s)

@@ -153,7 +153,7 @@ func (r *resolver) coerce(e expr, to pgtype.Type, c pgtype.CastContext) expr {
 	if pgtype.HasRows(to.OID) || pgtype.HasRows(n.typ.OID) {
 		return r.coerceRow(e, to, c)
 	}
-	if n.typ.OID == pgtype.Unknown && r.isShownByName(to.OID) && !r.write {
+	if n.typ.OID == pgtype.Unknown && r.isShownByName(to.OID) && !r.everywhere() {
 		return r.objectNamed(n.pos, e, to)
 	}
 	if x, ok := e.(*param); ok && n.typ.OID == pgtype.Unknown {
@@ -218,7 +218,7 @@ func (r *resolver) castCall(e expr, from, to pgtype.Type, c pgtype.CastContext) 
 	if t := r.schema.Types.Of(to.OID); t != nil {
 		return r.castToEnum(e, from, to, t, c)
 	}
-	if r.isShownByName(from.OID) && isText(to.OID) && !r.write {
+	if r.isShownByName(from.OID) && isText(to.OID) && !r.everywhere() {
 		return r.coerce(r.callOwn(pos, pgtype.InternalName(from.OID)+"out", e), to, c)
 	}
 	if pgtype.ElementOf(to.OID) != 0 {

@@ -25,13 +25,3 @@ RETURN quorate_channels();
 
 CREATE FUNCTION pg_notification_queue_usage() RETURNS float8
 RETURN 0;
-
-CREATE FUNCTION current_setting(text) RETURNS text
-RETURN coalesce((SELECT s.setting FROM quorate_settings() s WHERE lower(s.name) = lower($1) LIMIT 1), quorate_missing('setting', $1)::text);
-
-CREATE FUNCTION current_setting(text, boolean) RETURNS text
-RETURN coalesce((SELECT s.setting FROM quorate_settings() s WHERE lower(s.name) = lower($1) LIMIT 1),
-  CASE WHEN NOT $2 THEN quorate_missing('setting', $1)::text END);
-
-CREATE FUNCTION set_config(text, text, boolean) RETURNS text
-RETURN quorate_refuse('set_config() with an argument that is not a constant is not supported, except a parameter as the value');

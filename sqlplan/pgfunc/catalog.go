@@ -114,8 +114,5 @@ func missing(_ Context, args []value.Value) (value.Value, error) {
 	case "schema":
 		code = errcode.InvalidSchemaName
 	}
-	if args[0].Text() == "setting" {
-		return fail(code, "unrecognized configuration parameter \"%s\"", args[1].Text())
-	}
 	return fail(code, "%s \"%s\" does not exist", args[0].Text(), args[1].Text())
 }

@@ -19,6 +19,10 @@ type Session interface {
 	// Signal cancels the statement of a session of this node or, with end, ends the session. It returns false if there is none
 	// with the process id.
 	Signal(pid int64, end bool) bool
+	// Setting returns the value of a setting, and false if it does not exist.
+	Setting(name string) (string, bool)
+	// SetSetting changes a setting as SET or SET LOCAL does. NULL resets it.
+	SetSetting(name string, to value.Value, local bool) error
 	// TransactionStatus returns whether the transaction with the id was "committed" or "aborted", or "" if that is not known.
 	TransactionStatus(ctx context.Context, id string) (string, error)
 }
@@ -44,7 +48,7 @@ type SessionContext interface {
 	InSession(f func(ctx context.Context, s Session) error) error
 }
 
-// sessionFunctions call the session. So only queries can use them.
+// sessionFunctions call the session. So only the client's node can execute them.
 var sessionFunctions = slicesOf(
 	advisoryFunctions("pg_advisory_lock", "void", lockAdvisory(true, AdvisoryLock{})),
 	advisoryFunctions("pg_advisory_lock_shared", "void", lockAdvisory(true, AdvisoryLock{Shared: true})),
@@ -62,6 +66,9 @@ var sessionFunctions = slicesOf(
 		{"pg_terminate_backend(int4) bool; session level1", signal(true)},
 		{"pg_terminate_backend(int4, int8) bool; session level1", signal(true)},
 		{"quorate_transaction_status(text) text; session level1", transactionStatus},
+		{"current_setting(text) text; session level1", currentSetting},
+		{"current_setting(text, bool) text; session level1", currentSetting},
+		{"set_config(text, text, bool) text; session null level1", setConfig},
 		{"pg_sleep(float8) void; session level1", sleep},
 	},
 )
