@@ -49,7 +49,7 @@ func (r *resolver) createLike(s *createTable) *Plan {
 			if r.err != nil {
 				return
 			}
-			c := &likeCopy{like, r, rel, r.schema.Define(rel, rel.sql)}
+			c := &likeCopy{like, r, rel, r.schema.DefinitionOf(rel)}
 			table.columns = slices.Insert(table.columns, like.place, c.columns()...)
 			table.constraints = append(table.constraints, c.constraints()...)
 			if like.includes["indexes"] {

@@ -187,9 +187,13 @@ func (r *resolver) createTable(s *createTable) *Plan {
 	if r.err != nil {
 		return &Plan{}
 	}
-	if len(s.columns) == 0 {
-		r.unsupported(s.target.pos, "a table without columns")
-		return &Plan{}
+	if s.likes != nil && exists {
+		return nothingToDo("CREATE TABLE", "relation", s.target.name, "already exists")
+	} else if s.likes != nil {
+		return r.createLike(s)
+	}
+	if len(s.columns) == 0 && r.allKnow(s.target.pos, "a table without columns") {
+		s.columns = []columnDef{noColumnDef(s.target.pos)}
 	}
 	r.stored = "a table's definition"
 	t := r.newTable(s)
@@ -235,7 +239,7 @@ func (r *resolver) newTable(s *createTable) *newTable {
 			r.needsArrays(d.pos)
 		}
 		r.knowsType(d.pos, d.typ)
-		t.relation.Columns = append(t.relation.Columns, Column{Name: d.name, Type: d.typ})
+		t.relation.Columns = append(t.relation.Columns, Column{Name: d.name, Hidden: d.name == NoColumn, Type: d.typ})
 	}
 	t.primaryKey()
 	r.chooseForms(t.relation, s.columns, s.constraints)
@@ -467,7 +471,10 @@ func (t *newTable) reference(c *constraint) {
 			return
 		}
 	}
-	if target.Kind != Table {
+	if ref.full {
+		r.allKnow(c.pos, "MATCH FULL")
+	}
+	if target.Kind != Table || r.schema.kindOf(target) == materializedView {
 		r.fail(ref.table.pos, errcode.WrongObjectType, "referenced relation \"%s\" is not a table", ref.table.name)
 		return
 	}
@@ -685,11 +692,9 @@ func (p *printer) createIndex(s *createIndex, rel *Relation) {
 }
 
 func (r *resolver) createView(s *createView) *Plan {
-	if r.place(s.target) && s.replace && r.schema.find(s.target.name) != nil {
-		r.unsupported(s.target.pos, "CREATE OR REPLACE VIEW of a view that exists").WithHint("Drop the view first.")
-		return &Plan{}
-	}
-	r.newName(s.target, false)
+	r.place(s.target)
+	old := r.schema.find(s.target.name)
+	r.newName(s.target, s.replace && old != nil)
 	if r.err != nil {
 		return &Plan{}
 	}
@@ -727,6 +732,9 @@ func (r *resolver) createView(s *createView) *Plan {
 		p.query(s.query, false)
 	})
 	plan.creates(rel)
+	if old != nil {
+		return r.replaceView(s.target.pos, old, rel, plan)
+	}
 	return plan
 }
 

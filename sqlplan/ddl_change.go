@@ -1,6 +1,7 @@
 package sqlplan
 
 import (
+	"cmp"
 	"slices"
 	"sort"
 	"strings"
@@ -123,7 +124,7 @@ func (r *resolver) drop(s *drop) *Plan {
 	}
 	t := s.names[0]
 	plan := r.schemaPlan("DROP "+s.kind, func(p *printer) {
-		p.w("DROP ", s.kind, " ")
+		p.w("DROP ", strings.Replace(s.kind, materializedView, "TABLE", 1), " ")
 		if s.ifExists {
 			p.w("IF EXISTS ")
 		}
@@ -151,8 +152,8 @@ func (r *resolver) drop(s *drop) *Plan {
 		}
 		r.fail(t.pos, code, "%s \"%s\" does not exist", word, t.name)
 		return plan
-	case kindWord(rel.Kind) != s.kind:
-		right := kindWord(rel.Kind)
+	case r.schema.kindOf(rel) != s.kind:
+		right := r.schema.kindOf(rel)
 		article := "a"
 		if s.kind == "INDEX" {
 			article = "an"
@@ -165,6 +166,9 @@ func (r *resolver) drop(s *drop) *Plan {
 		return plan
 	}
 	var before []*Plan
+	if view, _ := r.schema.QueryOf(rel); view != nil {
+		before = append(before, r.drop(&drop{kind: "VIEW", names: []*tableRef{{name: view.Name}}}))
+	}
 	if s.kind != "INDEX" {
 		r.checkDependents(s, rel)
 		for _, sequence := range r.schema.owned(rel.Name, "") {
@@ -208,8 +212,8 @@ func (r *resolver) checkDependents(s *drop, rel *Relation) {
 	}
 	word := strings.ToLower(s.kind)
 	r.fail(s.names[0].pos, errcode.DependentObjectsStillExist, "cannot drop %s %s because other objects depend on it", word, rel.Name).
-		WithDetail("%s %s depends on %s %s", strings.ToLower(kindWord(other.Kind)), other.Name, word, rel.Name).
-		WithHint("Drop %s first.", other.Name)
+		WithDetail("%s depends on %s %s", r.schema.describe(other), word, rel.Name).
+		WithHint("Drop %s first.", cmp.Or(r.schema.materializedBy(other), other).Name)
 }
 
 // indexOf returns the full text index that reads its texts from rel, or nil. If there are several it is the first by
@@ -288,7 +292,7 @@ func (r *resolver) addColumn(rel *Relation, a *alterAction) *Plan {
 		return &Plan{}
 	}
 	next := copyOf(rel)
-	next.Columns = append(next.Columns, Column{Name: d.name, Type: d.typ})
+	next.Columns = append(next.Columns, Column{Name: d.name, Hidden: d.name == NoColumn, Type: d.typ})
 	r.knowsType(d.pos, d.typ)
 	r.chooseForms(next, []columnDef{*d}, nil)
 	t := &newTable{r: r, def: &createTable{}, relation: next}

@@ -299,22 +299,16 @@ func (p *parser) discard() statement {
 
 // refusals maps the first word of statements that are not supported to a hint.
 var refusals = map[string]string{
-	"grant":      "",
-	"revoke":     "",
-	"reindex":    "",
-	"cluster":    "",
-	"call":       "",
-	"do":         "",
-	"load":       "",
-	"checkpoint": "",
-	"refresh":    "",
-	"security":   "",
-	"import":     "",
-	"reassign":   "",
-	"attach":     "There is one database.",
-	"detach":     "There is one database.",
-	"pragma":     "Settings are changed with SET.",
-	"replace":    "Use INSERT … ON CONFLICT.",
+	"call":     "",
+	"do":       "",
+	"load":     "",
+	"security": "",
+	"import":   "",
+	"reassign": "",
+	"attach":   "Use CREATE SCHEMA or CREATE DATABASE.",
+	"detach":   "Use CREATE SCHEMA or CREATE DATABASE.",
+	"pragma":   "Settings are changed with SET.",
+	"replace":  "Use INSERT … ON CONFLICT.",
 }
 
 func (p *parser) refuse() {

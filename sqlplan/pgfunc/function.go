@@ -122,7 +122,7 @@ func init() {
 		rowFunctions,
 		catalogFunctions,
 		sessionFunctions,
-		notifyFunctions,
+		notifyFunctions, validityFunctions,
 		hashFunctions,
 		regexFunctions,
 		citextFunctions,
