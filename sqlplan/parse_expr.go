@@ -380,6 +380,9 @@ func (p *parser) numeric(pos int, text string) expr {
 	if err != nil {
 		p.stop(asError(err).At(position(p.src, pos)))
 	}
+	if number, err := pgtype.Inexact(pgtype.Numeric, v); err == nil && p.stored { // a REAL has no scale
+		v = number
+	}
 	return &constant{node: node{pos, pgtype.Of(pgtype.Numeric)}, val: v}
 }
 

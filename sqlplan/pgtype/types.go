@@ -155,6 +155,8 @@ func FormatName(oid uint32) string {
 	switch oid {
 	case BPChar:
 		return byOID[BPChar].format
+	case Bit, ArrayOf(Bit):
+		return strings.ReplaceAll(Format(Of(oid)), `"`, "")
 	case ArrayOf(BPChar):
 		return byOID[BPChar].format + "[]"
 	}
@@ -174,6 +176,9 @@ func Format(t Type) string {
 		return "???"
 	}
 	if t.Mod < 0 {
+		if t.OID == Bit {
+			return `"bit"`
+		}
 		if t.OID == BPChar {
 			return "bpchar" // "character" would mean character(1)
 		}
