@@ -22,6 +22,8 @@ type connection struct {
 	schema *schemaTable // that the connection's statements are compiled with
 	micros int64        // the clock, µs since the Unix epoch
 	budget *budget      // of the writer; nil on readers
+	// checker evaluates the CHECKs of domains for this connection, and this one does so for checked. Both can be nil.
+	checker, checked *connection
 	// random is the command's stream of random numbers, or a reader's, which need not be equal anywhere.
 	random      *rand.ChaCha8
 	expressions pgfunc.Expressions
@@ -42,12 +44,17 @@ func (c *connection) Uint64() uint64 { return c.random.Uint64() }
 
 // Limited implements pgfunc.Context: statements of commands are limited.
 func (c *connection) Limited() bool {
+	if c.checked != nil {
+		return c.checked.Limited()
+	}
 	return c.budget != nil && (c.budget.running != nil || c.db.Compiling())
 }
 
 // Spend implements pgfunc.Context.
 func (c *connection) Spend(steps int) error {
 	switch {
+	case c.checked != nil:
+		return c.checked.Spend(steps)
 	case c.Limited() && c.db.Compiling():
 		return c.budget.spendCompiling(steps)
 	case c.Limited():
@@ -61,7 +68,12 @@ func (c *connection) Spend(steps int) error {
 var errInterrupted = errcode.Newf(errcode.QueryCanceled, "canceling statement due to user request")
 
 // Expressions implements pgfunc.Context.
-func (c *connection) Expressions() *pgfunc.Expressions { return &c.expressions }
+func (c *connection) Expressions() *pgfunc.Expressions {
+	if c.checked != nil {
+		return c.checked.Expressions()
+	}
+	return &c.expressions
+}
 
 // Changes implements pgfunc.ChangesContext.
 func (c *connection) Changes() *pgfunc.Changes { return &c.changes }
@@ -339,6 +351,9 @@ func (c *connection) queryText(sql string, args ...value.Value) (text string, er
 
 func (c *connection) close() error {
 	c.cache.clear()
+	if c.checker != nil {
+		return errors.Join(c.checker.close(), c.db.Close())
+	}
 	return c.db.Close()
 }
 

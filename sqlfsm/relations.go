@@ -148,7 +148,7 @@ func (d *describer) readColumns(r *sqlplan.Relation) error {
 			if !ok {
 				d.unknown = name
 			}
-			column.Type = pgtype.Type{OID: oid, Mod: int32(row[6].Int())}
+			column.Type, column.Domain = d.schema.Types.BaseType(pgtype.Type{OID: oid, Mod: int32(row[6].Int())})
 		}
 		column.Inexact = column.Type.OID == pgtype.Numeric && row[7].Text() != "TEXT"
 		r.Columns = append(r.Columns, column)

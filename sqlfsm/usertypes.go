@@ -80,25 +80,26 @@ func (x *executor) changeUserType(t *sqlplan.TypeChange) error {
 	return err
 }
 
-var _ pgfunc.EnumContext = (*connection)(nil)
+var _ pgfunc.TypeContext = (*connection)(nil)
 
-// Labels implements pgfunc.EnumContext.
-func (c *connection) Labels(key string) *pgtype.Labels {
+func (c *connection) userTypes() *sqlplan.UserTypes {
 	if c.schema == nil {
 		return nil
 	}
-	if t := c.schema.types.Keyed(key); t != nil {
+	return c.schema.types
+}
+
+// Labels implements pgfunc.TypeContext.
+func (c *connection) Labels(key string) *pgtype.Labels {
+	if t := c.userTypes().Keyed(key); t != nil {
 		return t.Enum()
 	}
 	return nil
 }
 
-// EnumLabels returns the labels of the enum with an object id, nil if there is none.
+// EnumLabels implements pgfunc.TypeContext.
 func (c *connection) EnumLabels(oid uint32) *pgtype.Labels {
-	if c.schema == nil {
-		return nil
-	}
-	if t := c.schema.types.Of(oid); t != nil {
+	if t := c.userTypes().Of(oid); t != nil {
 		return t.Enum()
 	}
 	return nil

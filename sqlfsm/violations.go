@@ -326,7 +326,10 @@ func datatypeViolation(c *connection, message string) error {
 func (c *connection) declaredType(table, column string) (name string, err error) {
 	err = c.query(`SELECT type, modifier FROM main._quorate_types WHERE relation = ?1 AND "column" = ?2`, func(row []value.Value) {
 		if oid, ok := c.schema.types.StoredType(row[0].Text()); ok {
-			name = c.schema.types.Format(pgtype.Type{OID: oid, Mod: int32(row[1].Int())})
+			if base, domain := c.schema.types.BaseType(pgtype.Of(oid)); domain != 0 {
+				oid = base.OID
+			}
+			name = (&sqlplan.Schema{Types: c.schema.types}).Format(pgtype.Type{OID: oid, Mod: int32(row[1].Int())})
 		}
 	}, value.String(table), value.String(column))
 	return name, err

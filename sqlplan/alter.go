@@ -114,6 +114,9 @@ func (r *resolver) isNative(rel *Relation, a *alterAction) bool {
 
 // isSimple reports whether SQLite can add the column to a table that has rows.
 func (d *columnDef) isSimple() bool {
+	if d.domain != 0 || isCompound(d.typ.OID) {
+		return false
+	}
 	notNull, value, references := false, false, false
 	for i := range d.constraints {
 		switch c := &d.constraints[i]; c.kind {

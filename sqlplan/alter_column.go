@@ -52,7 +52,7 @@ func (c *tableChange) changeColumn(a *alterAction, col *Column, d *declaredColum
 
 func (c *tableChange) setDefault(x expr, col *Column, d *declaredColumn) {
 	x = c.r.defaultFor(x, col)
-	if c.r.err != nil || isNullConstant(x) {
+	if c.r.err != nil || isNullConstant(x) && col.Domain == 0 {
 		return
 	}
 	col.Default = bareSQL(x)
@@ -100,21 +100,27 @@ func (c *tableChange) changeType(a *alterAction, col *Column, d *declaredColumn)
 	if inexact {
 		c.checkConversion(a.pos, col)
 	}
-	col.Type, col.Inexact = to, false
+	r.storable(a.pos, col.Name, to)
+	col.Type, col.Domain, col.Inexact = to, a.column.domain, false
 	class, collation := col.storage()
 	if d.typ = class; collation != "" {
 		d.set("collate", "COLLATE "+collation)
 	} else if pgfunc.TypeCollation(from.OID) != "" {
 		d.set("collate", "")
 	}
-	d.set(typeCheckName, "")
+	for d.find(typeCheckName) >= 0 {
+		d.set(typeCheckName, "")
+	}
+	if check := r.schema.Types.domainCheck(col); check != "" {
+		d.parts = append(d.parts, declaredPart{word: "check", name: domainCheckName, text: "CHECK (" + check + ")"})
+	}
 	if name, check := r.schema.Types.typeCheck(col.Name, to); name != "" {
 		d.parts = append(d.parts, declaredPart{word: "check", name: typeCheckName + name, text: "CHECK (" + check + ")"})
 	}
-	c.types = append(c.types, TypeChange{Op: SetType, Relation: c.rel.Name, Column: col.Name, Type: to})
+	c.types = append(c.types, TypeChange{Op: SetType, Relation: c.rel.Name, Column: col.Name, Type: col.Declared()})
 	c.retype(a, col, d)
 	// Programs also write USING when it only repeats the column.
-	if ref, ok := value.(*columnRef); ok && ref.col != nil && sameName(ref.col.name, col.Name) && widens(from, to) && !inexact {
+	if ref, ok := value.(*columnRef); ok && ref.col != nil && sameName(ref.col.name, col.Name) && widens(from, to) && !inexact && col.Domain == 0 {
 		return
 	}
 	value = r.assign(value, relationItem(c.next, c.next.Name), c.next.column(col.Name))
@@ -226,7 +232,8 @@ func (c *tableChange) addColumn(a *alterAction) {
 	if pgtype.ElementOf(d.typ.OID) != 0 {
 		r.needsArrays(d.pos)
 	}
-	c.next.Columns = append(c.next.Columns, Column{Name: d.name, Type: d.typ})
+	r.storable(d.pos, d.name, d.typ)
+	c.next.Columns = append(c.next.Columns, Column{Name: d.name, Type: d.typ, Domain: d.domain})
 	r.chooseForms(c.next, []columnDef{d}, nil)
 	col := &c.next.Columns[len(c.next.Columns)-1]
 	if d.serial = d.serial || slices.ContainsFunc(d.constraints, func(x constraint) bool { return x.kind == "IDENTITY" }); d.serial {
@@ -260,11 +267,11 @@ func (c *tableChange) addColumn(a *alterAction) {
 		return
 	}
 	c.d.columns = append(c.d.columns, declared.columns[0])
-	c.types = append(c.types, TypeChange{Op: SetType, Relation: c.rel.Name, Column: d.name, Type: d.typ})
+	c.types = append(c.types, TypeChange{Op: SetType, Relation: c.rel.Name, Column: d.name, Type: col.Declared()})
 	c.copied = true
 	c.values[FoldName(d.name)] = "NULL"
-	if col.Default != "" {
-		c.values[FoldName(d.name)] = col.Default
+	if sql := r.schema.Types.defaultSQL(col); sql != "" {
+		c.values[FoldName(d.name)] = sql
 	}
 	for i := range references {
 		c.mustRefer(&references[i])

@@ -3,6 +3,7 @@ package sqlplan
 import (
 	"cmp"
 
+	"github.com/quorate/quorate/internal/feature"
 	"github.com/quorate/quorate/sqlplan/pgfunc"
 	"github.com/quorate/quorate/sqlplan/pgtype"
 )
@@ -13,6 +14,9 @@ import (
 func (r *resolver) collation(oid uint32) string {
 	if !r.hasDecimals() && oid == pgtype.Numeric {
 		return ""
+	}
+	if oid == pgtype.JSONB && r.schema.Level >= feature.ClockReset {
+		return pgfunc.JSONBCollation
 	}
 	if pgtype.IsEnum(oid) {
 		if t := r.schema.Types.Of(oid); t != nil {
@@ -26,7 +30,7 @@ func (r *resolver) collation(oid uint32) string {
 func (r *resolver) comparedBy(x expr, op string) expr {
 	oid := x.base().typ.OID
 	name := r.collation(oid)
-	if name == "" || isEquality(op) && pgtype.IsEnum(oid) {
+	if name == "" || isEquality(op) && (pgtype.IsEnum(oid) || oid == pgtype.JSONB) {
 		return x
 	}
 	return &collated{node: *x.base(), x: x, collation: name}

@@ -50,7 +50,7 @@ func (p *parser) selectStatement(q *query) statement {
 	if p.into = nil; !p.again {
 		again := newParser(p.src)
 		again.again, again.types, again.anyType = true, p.types, p.anyType
-		again.path = p.path
+		again.path, again.tables = p.path, p.tables
 		whole := again.statement()
 		if x, ok := whole.(*explainStatement); ok {
 			whole = x.explained

@@ -2,6 +2,8 @@ package sqlplan
 
 import (
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/quorate/quorate/internal/errcode"
 	"github.com/quorate/quorate/sqlplan/pgtype"
@@ -11,7 +13,7 @@ import (
 func (p *parser) fieldDefinition() pgtype.Field { return p.fieldType(p.name()) }
 
 func (p *parser) fieldType(name string) pgtype.Field {
-	f := pgtype.Field{Name: name, Type: p.typeName()}
+	f := p.types.field(name, p.declaredType())
 	if p.accept("collate") {
 		p.collationName()
 	}
@@ -60,6 +62,7 @@ func (r *resolver) storable(pos int, name string, t pgtype.Type) {
 	switch oid := scalar(t.OID); {
 	case oid == pgtype.Record:
 		r.fail(pos, errcode.InvalidTableDefinition, "column \"%s\" has pseudo-type %s", name, formatType(t)).Position = 0
+	case isCompound(oid) && !r.allKnow(pos, "the type "+formatType(t)):
 	case pgtype.IsRelationType(oid):
 		r.unsupported(pos, "a column with the row type of a table").WithHint("Create a type with the same columns: CREATE TYPE … AS (…).")
 	}
@@ -72,6 +75,131 @@ func viewColumnType(t pgtype.Type) pgtype.Type {
 		return pgtype.Of(pgtype.Record)
 	case pgtype.IsRelationType(scalar(t.OID)):
 		return pgtype.Of(pgtype.ArrayOf(pgtype.Record))
+	case pgtype.HasRows(t.OID):
+		return t.Shown()
 	}
-	return outside(t)
+	return t
+}
+
+// alterFields is ALTER TYPE … ADD, DROP, ALTER or RENAME ATTRIBUTE.
+type alterFields struct {
+	target  *tableRef
+	changes []fieldChange
+}
+
+// fieldChange replaces the field called name. It adds one if name is "", and drops it if the new one has no name. If the new one has no type,
+// it keeps the old one's.
+type fieldChange struct {
+	name     string
+	to       pgtype.Field
+	ifExists bool
+}
+
+func (*alterFields) statement() {}
+
+func (p *parser) fieldChange() (c fieldChange) {
+	switch {
+	case p.accept2("add", "attribute"):
+		c.to = p.fieldDefinition()
+	case p.accept2("drop", "attribute"):
+		c.ifExists, c.name = p.ifExists(), p.name()
+	case p.accept2("rename", "attribute"):
+		c.name = p.name()
+		p.expect("to")
+		c.to.Name = p.name()
+	default:
+		p.expect("alter", "attribute")
+		c.name = p.name()
+		p.accept2("set", "data")
+		p.expect("type")
+		c.to = p.fieldType(c.name)
+	}
+	if !p.accept("cascade") {
+		p.accept("restrict")
+	}
+	return c
+}
+
+func (s *alterFields) plan(r *resolver) *Plan {
+	if t := r.locateType(s.target); t == nil || t.Kind != CompositeType {
+		r.fail(s.target.pos, errcode.UndefinedTable, "relation \"%s\" does not exist", s.target.shown())
+	}
+	return r.inSteps("ALTER TYPE", func(add func(*Plan)) {
+		for i := 0; i < len(s.changes) && r.err == nil; i++ {
+			r.changeField(s.target.pos, r.locateType(s.target), s.changes[i], add)
+		}
+	})
+}
+
+func (t *UserType) field(name string) int {
+	return slices.IndexFunc(t.Fields, func(f pgtype.Field) bool { return f.Name == name })
+}
+
+func (r *resolver) changeField(pos int, old *UserType, c fieldChange, add func(*Plan)) {
+	t, i := *old, old.field(c.name)
+	t.Fields = slices.Clone(t.Fields)
+	r.storable(pos, c.to.Name, c.to.Type)
+	switch {
+	case i < 0 && c.ifExists:
+		add(nothingToDo("", `column "`+c.name+`" of relation`, t.Name, "does not exist"))
+		return
+	case i < 0 && c.name != "":
+		r.fail(pos, errcode.UndefinedColumn, "column \"%s\" of relation \"%s\" does not exist", c.name, t.Name)
+	case c.to.Name != c.name && t.field(c.to.Name) >= 0:
+		r.fail(pos, errcode.DuplicateColumn, "column \"%s\" of relation \"%s\" already exists", c.to.Name, t.Name)
+	case r.schema.Types.includes(c.to.Type.OID, t.is):
+		r.fail(pos, errcode.InvalidTableDefinition, "composite type %s cannot be made a member of itself", t.Name)
+	case i < 0:
+		t.Fields = append(t.Fields, c.to)
+	case c.to.Name == "":
+		t.Fields = slices.Delete(t.Fields, i, i+1)
+	case c.to.Type.OID == 0:
+		t.Fields[i].Name = c.to.Name
+	default:
+		t.Fields[i] = c.to
+	}
+	r.checkChangeable(pos, old, c.name == c.to.Name)
+	add(r.defineType("ALTER TYPE", &t))
+	r.changeColumnsOf(pos, &t, add, func(change *tableChange, col *Column) {
+		column := &columnRef{column: col.Name}
+		items := make([]expr, len(t.Fields))
+		for k, f := range t.Fields {
+			if from := old.field(f.Name); from >= 0 {
+				items[k] = fieldCall(column, from, f)
+			} else if items[k] = fieldCall(column, i, f); i < 0 { // it is renamed or new
+				items[k] = &constant{}
+			}
+		}
+		change.copied = true
+		change.values[FoldName(col.Name)] = "CASE WHEN " + sqlOf(column) + " IS NOT NULL THEN " + sqlOf(r.newRow(pos, col.Type, items)) + " END"
+	})
+}
+
+// checkChangeable refuses to change the fields of a type, unless only plain columns of tables have it. Stored expressions have the numbers
+// of fields. If a field gets another type, no column may have the type.
+func (r *resolver) checkChangeable(pos int, t *UserType, retyped bool) {
+	types := r.schema.Types
+	refuse := func(user string) {
+		r.fail(pos, errcode.FeatureNotSupported, "cannot alter type \"%s\" because %s uses it", t.Name, user).
+			WithHint("Create a new type, and convert the columns with ALTER COLUMN … TYPE … USING.")
+	}
+	uses := func(sql string) bool {
+		return len(t.Fields) > 0 && strings.Contains(sql, pgtype.Heading(t.Fields)) || strings.Contains(sql, strconv.Itoa(int(t.OID()))) ||
+			slices.ContainsFunc(t.Fields, func(f pgtype.Field) bool { return strings.Contains(sql, quoteText(pgtype.Heading([]pgtype.Field{f}))) })
+	}
+	for _, rel := range r.schema.where(func(*Relation) bool { return true }) {
+		for _, c := range rel.Columns {
+			if oid := c.Declared().OID; rel.Kind == Table && types.includes(oid, t.is) && (retyped || oid != t.OID()) {
+				refuse(`column "` + rel.Name + "." + c.Name + `"`)
+			}
+		}
+		if uses(rel.sql) {
+			refuse(`the definition of "` + rel.Name + `"`)
+		}
+	}
+	for _, other := range types.List {
+		if d := other.Domain; d != nil && (uses(d.Default) || slices.ContainsFunc(d.Checks, func(c DomainCheck) bool { return uses(c.Condition) })) {
+			refuse(`domain "` + other.Name + `"`)
+		}
+	}
 }

@@ -77,6 +77,9 @@ func (p *printer) column(d *columnDef, c *Column, key *constraint) {
 		p.constraint(k)
 	}
 	p.typeCheck(c)
+	if check := p.types.domainCheck(c); check != "" {
+		p.w(" CONSTRAINT ", quoteName(domainCheckName), " CHECK (", check, ")")
+	}
 }
 
 func (p *printer) constraintName(c *constraint) {

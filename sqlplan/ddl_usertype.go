@@ -36,15 +36,21 @@ func (r *resolver) newTypeName(t *tableRef) bool {
 	return r.err == nil
 }
 
-func (r *resolver) createEnum(s *createEnum) *Plan {
-	if !r.allKnow(s.target.pos, "CREATE TYPE") || !r.newTypeName(s.target) {
-		return &Plan{}
+// newType returns a type with a new name, number and key.
+func (r *resolver) newType(name *tableRef, tag string) *UserType {
+	if !r.allKnow(name.pos, tag) || !r.newTypeName(name) {
+		return &UserType{}
 	}
-	t := &UserType{Name: s.target.name}
+	t := &UserType{Name: name.name}
 	if r.schema.Types != nil {
 		t.Number = r.schema.Types.Next
 	}
 	t.Key = freeName(strings.TrimSuffix(t.Name, "[]"), func(key string) bool { return r.schema.Types.Keyed(key) != nil })
+	return t
+}
+
+func (r *resolver) createEnum(s *createEnum) *Plan {
+	t := r.newType(s.target, "CREATE TYPE")
 	if s.fields != nil {
 		t.Kind, t.Fields = CompositeType, s.fields
 	}
@@ -88,13 +94,19 @@ func (r *resolver) userType(t *tableRef) *UserType {
 
 func (r *resolver) alterType(s *alterType) *Plan {
 	t := r.userType(s.target)
+	if s.word == "DOMAIN" {
+		r.domain(s.target)
+	}
+	if t != nil && t.Kind != EnumType && strings.HasSuffix(s.kind, "VALUE") {
+		r.fail(s.target.pos, errcode.WrongObjectType, "%s is not an enum", t.Name)
+	}
 	if r.err != nil || !r.allKnow(s.target.pos, "ALTER TYPE") {
 		return &Plan{}
 	}
 	next := *t
 	switch s.kind {
 	case "":
-		return &Plan{Kind: Write, Tag: "ALTER TYPE", SQL: noRows}
+		return &Plan{Kind: Write, Tag: "ALTER " + s.word, SQL: noRows}
 	case "RENAME":
 		s.to.name = beside(t.Name, s.to.name)
 		if r.newTypeName(&tableRef{pos: s.to.pos, name: s.to.name}) {
@@ -111,7 +123,7 @@ func (r *resolver) alterType(s *alterType) *Plan {
 	if r.err != nil {
 		return &Plan{}
 	}
-	return r.defineType("ALTER TYPE", &next)
+	return r.defineType("ALTER "+s.word, &next)
 }
 
 func (t *UserType) label(name string) int {
@@ -181,38 +193,62 @@ func (r *resolver) renameLabel(t *UserType, s *alterType) *Plan {
 	}
 	t.Labels = slices.Clone(t.Labels)
 	t.Labels[at].Name = s.to.name
-	parts := []*Plan{r.defineType("ALTER TYPE", t)}
-	base := r.schema
-	defer func() { r.schema = base }()
-	r.schema = r.schema.After(parts[0])
+	if other := r.schema.Types.madeOf(t); other != nil {
+		r.unsupported(s.label.pos, "renaming a label of an enum that type %s uses", other.Name).WithHint("Add a new label, and update the rows.")
+	}
+	return r.inSteps("ALTER TYPE", func(add func(*Plan)) {
+		add(r.defineType("ALTER TYPE", t))
+		r.changeColumnsOf(s.target.pos, t, add, func(c *tableChange, col *Column) { c.renameLabel(col, s) })
+	})
+}
+
+// madeOf returns a domain or composite type that is declared with a type or its arrays, or whose expressions cast to it; nil for none.
+func (l *UserTypes) madeOf(t *UserType) *UserType {
+	return l.find(func(other *UserType) bool {
+		return !other.is(t) && (t.namedIn(other.Definition()) ||
+			slices.ContainsFunc(l.parts(other), func(part pgtype.Type) bool { return scalar(part.OID) == t.OID() }))
+	})
+}
+
+// namedIn reports whether stored SQL needs the definition of the type.
+func (t *UserType) namedIn(sql string) bool {
+	return strings.Contains(sql, "q_enum") && strings.Contains(sql, quoteText(t.Key)) ||
+		strings.Contains(sql, "q_checked("+quoteText(userTypePrefix+t.Key)) || strings.Contains(sql, "q_checked("+quoteText(userTypePrefix+t.Key+"[]"))
+}
+
+// changeColumnsOf adds the plans that change the tables with columns of a type or of its arrays.
+func (r *resolver) changeColumnsOf(pos int, t *UserType, add func(*Plan), change func(*tableChange, *Column)) {
 	for _, use := range r.usesOf(t.OID()) {
-		rel := use.rel
-		if rel.Kind != Table {
+		if use.rel.Kind != Table {
 			continue
 		}
-		c := r.changeTable(s.target.pos, rel)
+		c := r.changeTable(pos, use.rel)
 		for _, i := range use.columns {
 			if r.err == nil {
-				c.renameLabel(rel.Columns[i].Name, s)
+				change(c, &use.rel.Columns[i])
 			}
 		}
 		if r.err != nil {
-			return &Plan{}
+			return
 		}
 		for _, part := range c.plans() {
-			parts, r.schema = append(parts, part), r.schema.After(part)
+			add(part)
 		}
 	}
-	return r.inParts("ALTER TYPE", parts)
 }
 
 // renameLabel renames a label in the rows of a table, and in the column's default. Other definitions that mention it are refused:
 // their text may mean something else.
-func (c *tableChange) renameLabel(column string, s *alterType) {
+func (c *tableChange) renameLabel(col *Column, s *alterType) {
+	column := col.Name
 	from, to := quoteText(s.label.name), quoteText(s.to.name)
 	c.copied = true
 	name := quoteName(column)
 	c.values[FoldName(column)] = "CASE " + name + " WHEN " + from + " THEN " + to + " ELSE " + name + " END"
+	if pgtype.ElementOf(col.Type.OID) != 0 {
+		labels := &rawSQL{node: node{typ: pgtype.Of(textArray)}, sql: name}
+		c.values[FoldName(column)] = sqlOf(c.r.callOwn(0, "array_replace", labels, text(0, s.label.name), text(0, s.to.name)))
+	}
 	d := c.d.column(column)
 	if i := d.find("default"); i >= 0 && d.parts[i].text == "DEFAULT "+from {
 		d.parts[i].text = "DEFAULT " + to
@@ -234,8 +270,11 @@ func (c *tableChange) renameLabel(column string, s *alterType) {
 	}
 }
 
-// quotes reports whether the declaration has a text.
-func (rel *Relation) quotes(text string) bool { return strings.Contains(rel.sql, quoteText(text)) }
+// quotes reports whether the declaration has a text, alone or as an element of an array.
+func (rel *Relation) quotes(text string) bool {
+	element := string(pgtype.AppendJSONString(nil, []byte(text)))
+	return strings.Contains(rel.sql, quoteText(text)) || strings.Contains(rel.sql, "["+element) || strings.Contains(rel.sql, ","+element)
+}
 
 // typeUse is a relation with columns of a type.
 type typeUse struct {
@@ -248,7 +287,7 @@ func (r *resolver) usesOf(oid uint32) (uses []typeUse) {
 	for _, rel := range r.schema.Relations {
 		use := typeUse{rel: rel}
 		for i := range rel.Columns {
-			if t := rel.Columns[i].Type.OID; t == oid || pgtype.ElementOf(t) == oid {
+			if t := rel.Columns[i].Declared().OID; t == oid || pgtype.ElementOf(t) == oid {
 				use.columns = append(use.columns, i)
 			}
 		}
@@ -261,37 +300,47 @@ func (r *resolver) usesOf(oid uint32) (uses []typeUse) {
 }
 
 func (r *resolver) dropTypes(s *dropTypes) *Plan {
-	if !r.allKnow(s.names[0].pos, "DROP TYPE") {
-		return &Plan{}
+	tag, find := "DROP TYPE", r.userType
+	if s.domains {
+		tag, find = "DROP DOMAIN", r.domain
 	}
-	base := r.schema
-	defer func() { r.schema = base }()
-	var parts []*Plan
-	add := func(p *Plan) {
-		if r.err == nil {
-			parts, r.schema = append(parts, p), r.schema.After(p)
+	return r.inSteps(tag, func(add func(*Plan)) {
+		var list []*UserType
+		for _, name := range s.names {
+			if _, builtIn := pgtype.ByName(name.name); s.ifExists && r.locateType(name) == nil && !builtIn {
+				add(nothingToDo("", "type", name.name, "does not exist"))
+			} else if t := find(name); t != nil {
+				list = append(list, t)
+			}
+		}
+		slices.SortFunc(list, func(a, b *UserType) int { return cmp.Compare(b.Number, a.Number) }) // later types can be made of earlier ones
+		for _, t := range slices.Compact(list) {
+			r.dropType(t, s.names[0], s.cascade, add)
+		}
+	})
+}
+
+// dropType adds the plans that drop a type and, with CASCADE, the domains, fields and columns that have it.
+func (r *resolver) dropType(t *UserType, at *tableRef, cascade bool, add func(*Plan)) {
+	for other := r.schema.Types.madeOf(t); other != nil && r.err == nil; other = r.schema.Types.madeOf(t) {
+		i := slices.IndexFunc(r.schema.Types.parts(other), func(part pgtype.Type) bool { return scalar(part.OID) == t.OID() })
+		switch {
+		case !cascade || i < 0:
+			r.fail(at.pos, errcode.DependentObjectsStillExist, "cannot drop type %s because other objects depend on it", t.Name).
+				WithDetail("type %s depends on type %s", other.Name, t.Name).WithHint("Drop %s first.", other.Name)
+		case other.isDomain():
+			add(withoutChange("", "drop cascades to type "+other.Name))
+			r.dropType(other, at, true, add)
+		default:
+			add(withoutChange("", "drop cascades to column "+other.Fields[i].Name+" of composite type "+other.Name))
+			r.changeField(at.pos, other, fieldChange{name: other.Fields[i].Name}, add)
 		}
 	}
-	for _, name := range s.names {
-		_, builtIn := pgtype.ByName(name.name)
-		if s.ifExists && r.locateType(name) == nil && !builtIn {
-			add(nothingToDo("", "type", name.name, "does not exist"))
-			continue
-		}
-		t := r.userType(name)
-		if r.err != nil {
-			return &Plan{}
-		}
-		r.dropUsesOf(t, name, s.cascade, add)
-		plan := r.schemaPlan("DROP TYPE", func(p *printer) { p.w(noDefinition) })
-		plan.Types = []TypeChange{{Op: DropType, Relation: t.Key}}
-		plan.types = r.schema.Types.Without(t)
-		add(plan)
-	}
-	if r.err != nil {
-		return &Plan{}
-	}
-	return r.inParts("DROP TYPE", parts)
+	r.dropUsesOf(t, at, cascade, add)
+	plan := r.schemaPlan("DROP TYPE", func(p *printer) { p.w(noDefinition) })
+	plan.Types = []TypeChange{{Op: DropType, Relation: t.Key}}
+	plan.types = r.schema.Types.Without(t)
+	add(plan)
 }
 
 // dropUsesOf refuses to drop a type that is used or, with CASCADE, drops the columns.
@@ -316,8 +365,10 @@ func (r *resolver) dropUsesOf(t *UserType, at *tableRef, cascade bool, add func(
 		}
 		add(r.alter(change))
 	}
-	for _, rel := range r.schema.Relations {
-		if rel.sql != "" && strings.Contains(rel.sql, quoteText(t.Key)) && strings.Contains(rel.sql, "q_enum") && r.err == nil {
+	for _, rel := range r.schema.where(func(rel *Relation) bool { return t.namedIn(rel.sql) }) {
+		if cascade && rel.Kind != Table {
+			add(r.dropAll(&drop{kind: kindWord(rel.Kind), names: []*tableRef{{pos: at.pos, name: rel.Name}}, ifExists: true, cascade: true}))
+		} else if cascade || details == nil {
 			r.fail(at.pos, errcode.DependentObjectsStillExist, "cannot drop type %s because other objects depend on it", t.Name).
 				WithDetail("%s %s depends on type %s", strings.ToLower(kindWord(rel.Kind)), rel.Name, t.Name).
 				WithHint("Drop %s first.", rel.Name)

@@ -30,7 +30,7 @@ func zonedParts(def string) []string {
 }
 
 // fillDefaults adds the columns that are left out and whose default SQLite does not know: it may depend on the session's time
-// zone, and for the alias of the rowid SQLite ignores it and chooses a number.
+// zone or be that of a domain, and for the alias of the rowid SQLite ignores it and chooses a number.
 func (r *resolver) fillDefaults(s *insertStatement, item *rangeItem, columns []int) []int {
 	if r.err != nil {
 		return columns
@@ -40,7 +40,8 @@ func (r *resolver) fillDefaults(s *insertStatement, item *rangeItem, columns []i
 		c := &item.relation.Columns[i]
 		zoned := r.stored == "" && len(zonedParts(c.Default)) > 1
 		numbered := i == alias && c.Default != "" && !c.Identity
-		if !zoned && !numbered || slices.Contains(columns, i) {
+		inherited := r.schema.Types.defaultSQL(c) != c.Default
+		if !zoned && !numbered && !inherited || slices.Contains(columns, i) {
 			continue
 		}
 		columns = append(columns[:len(columns):len(columns)], i)

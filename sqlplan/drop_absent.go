@@ -12,7 +12,7 @@ import (
 // create them.
 var absentKinds = map[string]errcode.Code{
 	"FUNCTION": errcode.UndefinedFunction, "PROCEDURE": errcode.UndefinedFunction, "ROUTINE": errcode.UndefinedFunction, "AGGREGATE": errcode.UndefinedFunction,
-	"DOMAIN": errcode.UndefinedObject, "COLLATION": errcode.UndefinedObject,
+	"COLLATION":  errcode.UndefinedObject,
 	"CONVERSION": errcode.UndefinedObject, "FOREIGN TABLE": errcode.UndefinedTable,
 	"SERVER": errcode.UndefinedObject, "PUBLICATION": errcode.UndefinedObject,
 	"ACCESS METHOD": errcode.UndefinedObject, "CAST": errcode.UndefinedObject, "EVENT TRIGGER": errcode.UndefinedObject, "LANGUAGE": errcode.UndefinedObject,

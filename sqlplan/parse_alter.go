@@ -112,7 +112,7 @@ func (p *parser) alteredColumn(a *alterAction) {
 		}
 		a.kind = "TYPE"
 		a.column.typ = pgtype.Type{Mod: -1}
-		a.column.typ = p.typeName()
+		a.column.typ, a.column.domain = p.types.BaseType(p.declaredType())
 		if p.accept("collate") {
 			p.collationName()
 		}

@@ -86,6 +86,7 @@ type (
 
 	columnDef struct {
 		nameAt
+		domain      uint32      // Column.Domain
 		typ         pgtype.Type // OID 0: none
 		serial      bool
 		pseudo      bool // serial is its type, not an identity column
@@ -170,6 +171,9 @@ func (p *parser) createObject(pos int, replace bool) statement {
 		return p.createTrigger()
 	case p.is("sequence"):
 		return p.createSequence()
+	case p.is("domain"):
+		p.unsupported(p.tok.pos, "CREATE DOMAIN")
+		return nil
 	case p.is("type"):
 		return p.createType()
 	case p.is("constraint") && p.peek().is("trigger"):
@@ -281,7 +285,7 @@ func (p *parser) columnDef() columnDef {
 		p.advance()
 		d.typ, d.serial, d.pseudo = pgtype.Of(oid), true, true
 	} else if !p.isOp(",") && !p.isOp(")") && p.tok.kind != tokEnd && !p.startsColumnConstraint() {
-		d.typ = p.typeName()
+		d.typ, d.domain = p.types.BaseType(p.declaredType())
 	}
 	for p.err == nil && !p.isOp(",") && !p.isOp(")") && p.tok.kind != tokEnd {
 		if c, ok := p.columnConstraint(); ok {
@@ -590,7 +594,7 @@ func (p *parser) drop() statement {
 	if p.is("extension") {
 		return p.dropExtension()
 	}
-	if p.is("type") {
+	if p.is("type") || p.is("domain") {
 		return p.dropTypes()
 	}
 	if s := p.dropAbsent(); s != nil {
@@ -645,7 +649,7 @@ func (p *parser) alter() statement {
 	if p.is("sequence") {
 		return p.alterSequence()
 	}
-	if p.is("type") {
+	if p.is("type") || p.is("domain") {
 		return p.alterType()
 	}
 	if !p.is("table") {

@@ -6,8 +6,14 @@ import (
 	"github.com/quorate/quorate/sqlplan/pgtype"
 )
 
-// typeName reads a type with its modifiers (PostgreSQL manual, chapter 8).
+// typeName reads a type with its modifiers (PostgreSQL manual, chapter 8). For a domain it returns the base type.
 func (p *parser) typeName() pgtype.Type {
+	base, _ := p.types.BaseType(p.declaredType())
+	return base
+}
+
+// declaredType is typeName, but returns a domain as it is.
+func (p *parser) declaredType() pgtype.Type {
 	pos := p.tok.pos
 	return p.arrayType(p.scalarType(pgtype.ByName), pos)
 }
@@ -188,7 +194,7 @@ func (p *parser) typedLiteral() expr {
 	if _, known := p.typeNamed(t.text, t.kind == tokQuoted, "", pgtype.ByName); !known && !words && missingType(t.text) == "" {
 		return nil
 	}
-	to := p.typeName()
+	to := p.declaredType()
 	if p.tok.kind != tokString {
 		p.unexpected()
 		return &constant{}

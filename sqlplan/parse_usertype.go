@@ -16,6 +16,7 @@ type (
 	// alterType is ALTER TYPE. Without a kind it has no effect.
 	alterType struct {
 		target      *tableRef
+		word        string // TYPE or DOMAIN
 		kind        string // ADD VALUE, RENAME VALUE, RENAME
 		conditional bool   // IF NOT EXISTS
 		label, to   nameAt
@@ -23,6 +24,7 @@ type (
 		neighbour   nameAt
 	}
 	dropTypes struct {
+		domains  bool // DROP DOMAIN
 		ifExists bool
 		names    []*tableRef
 		cascade  bool
@@ -45,9 +47,9 @@ func (p *parser) createType() statement {
 		return s
 	case p.is("as"):
 		p.advance()
-		p.unsupported(pos, "CREATE TYPE … AS %s", strings.ToUpper(p.tok.text)).WithHint("Types can be enums and domains.")
+		p.unsupported(pos, "CREATE TYPE … AS %s", strings.ToUpper(p.tok.text)).WithHint("Types can be enums, composite types and domains.")
 	default:
-		p.unsupported(pos, "a base type").WithHint("Types can be enums and domains.")
+		p.unsupported(pos, "a base type").WithHint("Types can be enums, composite types and domains.")
 	}
 	p.expectOp("(")
 	if !p.isOp(")") {
@@ -67,8 +69,14 @@ func (p *parser) enumLabel() nameAt {
 }
 
 func (p *parser) alterType() statement {
-	p.expect("type")
-	s := &alterType{target: p.tableName()}
+	s := &alterType{word: strings.ToUpper(p.label()), target: p.tableName()}
+	if s.word == "DOMAIN" {
+		if own := p.alterDomain(s.target); own != nil {
+			return own
+		}
+	} else if p.peek().is("attribute") {
+		return &alterFields{target: s.target, changes: commaList(p, p.fieldChange)}
+	}
 	pos := p.tok.pos
 	switch {
 	case p.accept2("add", "value"):
@@ -96,8 +104,7 @@ func (p *parser) alterType() statement {
 }
 
 func (p *parser) dropTypes() statement {
-	p.expect("type")
-	s := &dropTypes{ifExists: p.ifExists(), names: commaList(p, p.tableName)}
+	s := &dropTypes{domains: p.label() == "domain", ifExists: p.ifExists(), names: commaList(p, p.tableName)}
 	if s.cascade = p.accept("cascade"); !s.cascade {
 		p.accept("restrict")
 	}
@@ -106,28 +113,39 @@ func (p *parser) dropTypes() statement {
 
 // typeNamed finds a type by its name, of which the token was read before. schema is what stood before it. Built-in types come first.
 func (p *parser) typeNamed(name string, quoted bool, schema string, builtIn func(string) (uint32, bool)) (oid uint32, ok bool) {
-	t := p.types.Named(p.path.findType(p.types, schema, name))
-	if t != nil && schema != "" {
-		return t.OID(), true
+	own := p.userTypeNamed(schema, name)
+	if own != 0 && schema != "" {
+		return own, true
 	}
 	if oid, ok = builtIn(name); ok && (!quoted || name == strings.ToLower(name)) {
 		return oid, true
 	}
-	if element, isArray := strings.CutPrefix(name, "_"); isArray && t == nil {
-		if t = p.types.Named(p.path.findType(p.types, schema, element)); t != nil {
-			return pgtype.ArrayOf(t.OID()), true
-		}
+	if element, isArray := strings.CutPrefix(name, "_"); isArray && own == 0 {
+		own = pgtype.ArrayOf(p.userTypeNamed(schema, element))
 	}
-	if t == nil {
+	if own == 0 {
 		return pgtype.Text, p.anyType
 	}
-	return t.OID(), true
+	return own, true
+}
+
+// userTypeNamed returns the user-defined type or the row type with a name, 0 if there is none.
+func (p *parser) userTypeNamed(schema, name string) uint32 {
+	for _, stored := range p.path.candidates(schema, name) {
+		if t := p.types.Named(stored); t != nil {
+			return t.OID()
+		}
+		if p.tables != nil && p.tables.find(stored).hasRowType() {
+			return p.tables.find(stored).RowType()
+		}
+	}
+	return 0
 }
 
 // named replaces the object ids of user-defined types in an error by their names.
-func (l *UserTypes) named(err *errcode.Error) *errcode.Error {
+func (s *Schema) named(err *errcode.Error) *errcode.Error {
 	for _, text := range []*string{&err.Message, &err.Detail, &err.Hint} {
-		*text = l.nameTypes(*text, "")
+		*text = s.nameTypes(*text, "")
 	}
 	return err
 }

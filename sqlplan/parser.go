@@ -25,6 +25,7 @@ type parser struct {
 	changes bool      // a function is called that only commands can call
 
 	types   *UserTypes // that the statement can name
+	tables  *Schema    // has the relations whose row types it can name; can be nil
 	path    *path      // along which it finds them
 	anyType bool       // it can name any type: there is no schema
 }

@@ -132,7 +132,7 @@ func (r *resolver) arrayAny(x *quantified, left expr, sc *scope) expr {
 	}
 	r.needsArrays(x.pos)
 	common, ok := commonType(typesOf(pair))
-	if !ok || isJSON(common.OID) || pgtype.ElementOf(common.OID) != 0 {
+	if !ok || common.OID == pgtype.JSON || pgtype.ElementOf(common.OID) != 0 {
 		r.noOperator(x.pos, x.op, left.base().typ, element)
 		return x
 	}

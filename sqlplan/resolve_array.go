@@ -19,6 +19,9 @@ func (r *resolver) arrayOperand(e expr, sc *scope) (items []expr, array expr, el
 	}
 	to := pgtype.Type{}
 	if c, ok := e.(*cast); ok {
+		if pgtype.IsDomain(scalar(c.to.OID)) {
+			return r.arrayExpression(e, sc)
+		}
 		switch c.x.(type) {
 		case *arrayList, *constant, *param:
 		default:

@@ -30,6 +30,8 @@ var jsonOperators = []jsonOperator{
 	{pgtype.JSONB, "-", pgtype.Int4, "jsonb_delete"},
 	{pgtype.JSONB, "-", textArray, "jsonb_delete"},
 	{pgtype.JSONB, "#-", textArray, "jsonb_delete_path"},
+	{pgtype.JSONB, "@?", pgtype.JSONPath, "jsonb_path_exists_opr"},
+	{pgtype.JSONB, "@@", pgtype.JSONPath, "jsonb_path_match_opr"},
 }
 
 type jsonOperator struct {
@@ -62,6 +64,25 @@ func (r *resolver) jsonOperator(x *binary) expr {
 		return r.callOwnFunction(x.pos, o.function, left, right)
 	}
 	return nil
+}
+
+// shownInJSON converts the values that JSON has by their names, such as those of regclass, to text.
+func (r *resolver) shownInJSON(list []expr) {
+	for i, e := range list {
+		items, isRow := rowItems(e)
+		switch {
+		case pgtype.IsReg(e.base().typ.OID):
+			list[i] = r.coerce(e, pgtype.Of(pgtype.Text), explicit)
+		case isRow && r.contains(e.base().typ, pgtype.IsReg):
+			r.shownInJSON(items)
+			before, _ := r.fieldsOf(e.base().typ)
+			fields := make([]pgtype.Field, len(before))
+			for k, f := range before {
+				fields[k] = fieldFor(f.Name, items[k].base().typ)
+			}
+			list[i] = r.newRow(e.base().pos, r.recordType(fields), items)
+		}
+	}
 }
 
 // fitsOperand reports whether an operand can be used as a type. A literal of unknown type fits every type.

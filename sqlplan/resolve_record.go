@@ -230,10 +230,10 @@ func flag(pos int, set bool) expr {
 	return integer(pos, 0)
 }
 
-// coerceRow is coerce if one of the types is a row or an array of rows.
+// coerceRow is coerce if one of the types is compound (isCompound).
 func (r *resolver) coerceRow(e expr, to pgtype.Type, c pgtype.CastContext) expr {
 	pos, from := e.base().pos, e.base().typ
-	r.needsLevel(pos, "a row as a value")
+	r.needsLevel(pos, "a row or a range as a value")
 	items, isConstructor := rowItems(e)
 	switch x, isParam := e.(*param); {
 	case pgtype.CastOf(from.OID, to.OID) < c:
@@ -241,7 +241,7 @@ func (r *resolver) coerceRow(e expr, to pgtype.Type, c pgtype.CastContext) expr 
 		return e
 	case isParam && from.OID == pgtype.Unknown:
 		r.typeParam(x, to.OID)
-		return e
+		return r.schema.Types.checked(e, to.OID)
 	case isNullConstant(e):
 		return &constant{node: node{pos, to}}
 	case from == to, to.Mod < 0 && (from.OID == to.OID || scalar(to.OID) == pgtype.Record && pgtype.HasRows(from.OID)):
@@ -258,7 +258,7 @@ func (r *resolver) coerceRow(e expr, to pgtype.Type, c pgtype.CastContext) expr 
 		if other, err := r.schema.ParseText(to, x.val.Bytes(), &pgtype.Encoding{Location: probeZone, Style: r.style}); err != nil || !other.Equal(v) {
 			r.usesTimeZone(pos)
 		}
-		return &constant{node: node{pos, to}, val: v}
+		return r.schema.Types.checked(&constant{node: node{pos, to}, val: v}, to.OID)
 	}
 	return r.convertCall(e, to, c)
 }
@@ -267,7 +267,7 @@ func (r *resolver) coerceRow(e expr, to pgtype.Type, c pgtype.CastContext) expr 
 func (r *resolver) convertCall(e expr, to pgtype.Type, c pgtype.CastContext) expr {
 	pos, from := e.base().pos, e.base().typ
 	return &emitCall{node: node{pos, to}, name: "q_convert", args: []expr{e, integer(pos, int64(from.OID)), text(pos, pgfunc.Describe(r.describe(to))),
-		flag(pos, c == explicit), r.zoneFor(pos, from, to), text(pos, r.castStyle(pos, pgtype.Date, pgtype.Text))}}
+		flag(pos, c == explicit), r.zoneFor(pos, from, to), r.textStyle(pos)}}
 }
 
 // castItems converts the items of a constructor to the fields of a type.
@@ -299,9 +299,12 @@ func (r *resolver) coerceField(e expr, f pgtype.Field, c pgtype.CastContext) exp
 	x := r.coerce(e, f.Type, c)
 	_, isConstant := x.(*constant)
 	if c == assigned && x == e && !isConstant && from != f.Type && (isInteger(f.Type.OID) || f.Type.OID == pgtype.Varchar) {
-		return r.castCall(x, from, f.Type, c)
+		x = r.castCall(x, from, f.Type, c)
 	}
-	return x
+	if f.Key == "" {
+		return x
+	}
+	return r.schema.Types.checked(x, r.schema.Types.Declared(f).OID)
 }
 
 // comparableRows is comparable for rows. It refuses those whose fields have other types, as far as these are known.

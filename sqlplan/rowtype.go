@@ -1,6 +1,7 @@
 package sqlplan
 
 import (
+	"cmp"
 	"hash/crc32"
 	"slices"
 
@@ -40,7 +41,7 @@ func (s *Schema) Fields(oid uint32) (fields []pgtype.Field, ok bool) {
 	if rel := s.RelationOfType(oid); rel != nil {
 		for i := range rel.Columns {
 			if c := &rel.Columns[i]; !c.Hidden {
-				fields = append(fields, c.field())
+				fields = append(fields, s.Types.field(c.Name, c.Declared()))
 			}
 		}
 		return fields, true
@@ -50,8 +51,6 @@ func (s *Schema) Fields(oid uint32) (fields []pgtype.Field, ok bool) {
 	}
 	return nil, false
 }
-
-func (c *Column) field() pgtype.Field { return pgtype.Field{Name: c.Name, Type: c.Type} }
 
 // describe adds to a field what pgtype.Input needs. fieldsOf returns the fields of a row type.
 func (l *UserTypes) describe(f pgtype.Field, fieldsOf func(pgtype.Type) ([]pgtype.Field, bool)) *pgtype.Field {
@@ -129,21 +128,21 @@ func (r *resolver) fieldsOf(t pgtype.Type) (fields []pgtype.Field, ok bool) {
 	return r.schema.Fields(t.OID)
 }
 
-// outside returns a type as it is known outside the statement.
-func outside(t pgtype.Type) pgtype.Type {
-	if t.Mod >= 0 && pgtype.HasRows(t.OID) {
-		t.Mod = -1
-	}
-	return t
+// isCompound reports whether a type is a row, a range, or an array of these. coerceRow converts them.
+func isCompound(oid uint32) bool { return pgtype.HasRows(oid) || pgtype.SubtypeOf(scalar(oid)) != 0 }
+
+// textStyle returns the style of dates and times in the texts of compound types.
+func (r *resolver) textStyle(pos int) expr {
+	return text(pos, r.castStyle(pos, pgtype.Date, pgtype.Text))
 }
 
-// contains reports whether is returns true for a type, its elements or its fields. For records with unknown fields it gets pgtype.Record.
+// contains reports whether is returns true for a type, its elements, bounds or fields. For records with unknown fields it gets pgtype.Record.
 func (r *resolver) contains(t pgtype.Type, is func(oid uint32) bool) bool {
 	t.OID = scalar(t.OID)
 	if fields, ok := r.fieldsOf(t); ok {
 		return slices.ContainsFunc(fields, func(f pgtype.Field) bool { return r.contains(f.Type, is) })
 	}
-	return is(t.OID)
+	return is(cmp.Or(pgtype.SubtypeOf(t.OID), t.OID))
 }
 
 // zoneFor returns the time zone for converting values of the types from or to text: the session's, if it can matter.

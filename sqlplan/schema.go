@@ -170,6 +170,7 @@ const (
 type Column struct {
 	Name       string
 	Type       pgtype.Type // OID 0: declared without a type (a table), or not known (a view)
+	Domain     uint32      // the declared type, if that is a domain or an array of one; Type is its base type
 	NotNull    bool
 	Default    string // the SQLite expression, "" for none
 	PrimaryKey int    // position in the primary key from 1; 0: not part of it

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/value"
+	"github.com/quorate/quorate/sqlplan/pgfunc"
 	"github.com/quorate/quorate/sqlplan/pgtype"
 )
 
@@ -220,6 +221,11 @@ func (d *shower) setFunction(x *functionRef) (string, *Relation) {
 		text, element = args("generate_series", list.args, pgtype.Numeric), pgtype.Numeric
 	case "q_time_series":
 		text, element = args("generate_series", list.args[:3], pgtype.Timestamp, pgtype.Timestamp, pgtype.Interval), pgtype.Timestamp
+	case "q_json_array_elements", "q_jsonb_array_elements", "q_json_array_elements_text", "q_jsonb_array_elements_text", "q_json_object_keys",
+		"q_jsonb_object_keys", "q_jsonb_path_query":
+		signatures := pgfunc.Emitted(list.name)
+		f := signatures[len(signatures)-1] // has the most arguments
+		text, element = args(strings.TrimPrefix(list.name, "q_"), list.args, f.Args...), pgtype.ElementOf(f.Result)
 	case "q_regexp_split":
 		text, element = args("regexp_split_to_table", list.args, pgtype.Text), pgtype.Text
 	case "q_string_to_array":

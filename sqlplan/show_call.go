@@ -83,6 +83,9 @@ func (d *shower) syntax(x *call, as uint32) (out shown, ok bool) {
 	if f := pgfunc.OperatorOf(x.name); f != nil && len(f.Args) == len(x.args) {
 		return d.declaredOperator(f, x.args), true
 	}
+	if out, ok := d.rowSyntax(x); ok {
+		return out, true
+	}
 	if out, ok := d.arraySyntax(x); ok {
 		return out, true
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/sqlplan/pgtype"
 )
 
-// UserType is a type that CREATE TYPE has made. It is immutable.
+// UserType is a type that CREATE TYPE or CREATE DOMAIN has made. It is immutable.
 type UserType struct {
 	// Number makes its object ids (pgtype.EnumOID).
 	Number int64
@@ -19,6 +19,7 @@ type UserType struct {
 	Kind   TypeKind       `json:",omitempty"`
 	Labels []EnumLabel    // of an enum, in their order
 	Fields []pgtype.Field `json:",omitempty"` // of a composite type
+	Domain *Domain        `json:",omitempty"`
 
 	labels *pgtype.Labels
 }
@@ -130,6 +131,11 @@ func (l *UserTypes) With(t *UserType) *UserTypes {
 	for _, label := range t.Labels {
 		next.Next = max(next.Next, label.Number+1)
 	}
+	if t.Domain != nil {
+		for _, check := range t.Domain.Checks {
+			next.Next = max(next.Next, check.Number+1)
+		}
+	}
 	i, found := slices.BinarySearchFunc(next.List, t.Number, func(a *UserType, n int64) int { return int(a.Number - n) })
 	if found {
 		next.List[i] = t
@@ -180,27 +186,35 @@ const userTypePrefix = "public."
 
 // nameTypes replaces the object ids of user-defined types in a text that contains results of pgtype.Format by their names. schema
 // stands before each name.
-func (l *UserTypes) nameTypes(text, schema string) string {
+func (s *Schema) nameTypes(text, schema string) string {
 	for {
 		before, rest, marked := strings.Cut(text, pgtype.TypeMark)
 		number, after, closed := strings.Cut(rest, pgtype.TypeMark)
 		if !marked || !closed {
 			return text
 		}
-		name := "???"
-		if oid, err := strconv.ParseUint(number, 10, 32); err == nil {
-			if t := l.Of(uint32(oid)); t != nil {
-				if name = Qualified(t.Name); schema == "" {
-					name = strings.TrimPrefix(name, SchemaMark)
-				}
-			}
+		name := Qualified(s.markedType(number))
+		if schema == "" {
+			name = strings.TrimPrefix(name, SchemaMark)
 		}
 		text = before + name + after
 	}
 }
 
+// markedType returns the stored name of the type whose object id stands between two pgtype.TypeMark.
+func (s *Schema) markedType(number string) string {
+	oid, _ := strconv.ParseUint(number, 10, 32) // no type has 0
+	if t := s.Types.Of(uint32(oid)); t != nil {
+		return t.Name
+	}
+	if rel := s.RelationOfType(uint32(oid)); rel != nil {
+		return rel.Name
+	}
+	return "???"
+}
+
 // Format is pgtype.Format with the names of user-defined types.
-func (l *UserTypes) Format(t pgtype.Type) string { return l.nameTypes(pgtype.Format(t), "") }
+func (s *Schema) Format(t pgtype.Type) string { return s.nameTypes(pgtype.Format(t), "") }
 
 // typeColumn returns the name of a result column that is called like a type. That of a user-defined type is for columnName.
 func typeColumn(oid uint32) string {
@@ -210,12 +224,9 @@ func typeColumn(oid uint32) string {
 	return pgtype.InternalName(oid)
 }
 
-func (l *UserTypes) columnName(name string) string {
-	if number, marked := strings.CutPrefix(name, pgtype.TypeMark); marked {
-		oid, _ := strconv.ParseUint(strings.TrimSuffix(number, pgtype.TypeMark), 10, 32)
-		if t := l.Of(uint32(oid)); t != nil {
-			return BareName(t.Name)
-		}
+func (s *Schema) columnName(name string) string {
+	if strings.HasPrefix(name, pgtype.TypeMark) {
+		return BareName(s.markedType(strings.Trim(name, pgtype.TypeMark)))
 	}
 	return name
 }

@@ -9,11 +9,11 @@ UPDATE pg_constraint SET conindid = coalesce((SELECT indexrelid FROM pg_index
     AND NOT EXISTS (SELECT value FROM json_each(confkey) EXCEPT SELECT value FROM json_each(indkey))
   ORDER BY indisprimary DESC, indexrelid LIMIT 1), 0) WHERE contype = 'f';
 
--- The row types of tables and views. The id before that of a row type is that of its arrays.
+-- The row types of tables and views. The id after that of a row type is that of its arrays.
 INSERT INTO pg_type (oid, typname, typnamespace, typowner, typlen, typtype, typcategory, typisdefined, typdelim, typrelid, typsubscript, typelem,
   typarray, typinput, typoutput, typreceive, typsend, typanalyze, typalign, typstorage, typtypmod)
-SELECT c.reltype - (t.typelem <> 0), iif(t.typelem, substr('_' || c.relname, 1, 63), c.relname), c.relnamespace, c.relowner, -1, t.typtype,
-  t.typcategory, 1, ',', iif(t.typelem, 0, c.oid), t.typsubscript, iif(t.typelem, c.reltype, 0), iif(t.typelem, 0, c.reltype - 1),
+SELECT c.reltype + (t.typelem <> 0), iif(t.typelem, substr('_' || c.relname, 1, 63), c.relname), c.relnamespace, c.relowner, -1, t.typtype,
+  t.typcategory, 1, ',', iif(t.typelem, 0, c.oid), t.typsubscript, iif(t.typelem, c.reltype, 0), iif(t.typelem, 0, c.reltype + 1),
   t.typinput, t.typoutput, t.typreceive, t.typsend, t.typanalyze, 'd', 'x', -1
 FROM pg_class c CROSS JOIN pg_type t
 WHERE c.oid >= 16384 AND c.relkind IN ('r', 'v', 'm') AND t.oid IN (83, 273); -- those of pg_class
@@ -30,6 +30,11 @@ SELECT 1259, oid, 0, 2615, relnamespace, 0, 'n' FROM pg_class WHERE oid >= 16384
 UNION ALL SELECT 1247, oid, 0, 2615, typnamespace, 0, 'n' FROM pg_type WHERE oid >= 16384 AND typelem = 0 AND typrelid = 0
 UNION ALL SELECT 1247, reltype, 0, 1259, oid, 0, 'i' FROM pg_class WHERE oid >= 16384 AND relkind IN ('r', 'v', 'm')
 UNION ALL SELECT 1247, oid, 0, 1247, typelem, 0, 'i' FROM pg_type WHERE oid >= 16384 AND typelem <> 0
+-- Domains depend on their base types, and their constraints on them. The relation of a composite type is a part of it.
+UNION ALL SELECT 1247, oid, 0, 1247, typbasetype, 0, 'n' FROM pg_type WHERE oid >= 16384 AND typbasetype >= 16384
+UNION ALL SELECT 2606, oid, 0, 1247, contypid, 0, 'a' FROM pg_constraint WHERE contypid <> 0
+UNION ALL SELECT 1259, oid, 0, 1247, reltype, 0, 'i' FROM pg_class WHERE oid >= 16384 AND relkind = 'c'
+UNION ALL SELECT 1247, reltype, 0, 2615, relnamespace, 0, 'n' FROM pg_class WHERE oid >= 16384 AND relkind = 'c'
 -- Columns depend on their types, and defaults on their columns.
 UNION ALL SELECT 1259, attrelid, attnum, 1247, atttypid, 0, 'n' FROM pg_attribute
   WHERE atttypid >= 16384 AND attrelid NOT IN (SELECT indexrelid FROM pg_index)

@@ -1,10 +1,9 @@
 package catalog
 
-// Constraints, their indexes and row types have no stored object ids. Each has a place in its relation, and its id is made of
+// Constraints and their indexes have no stored object ids. Each has a place in its relation, and its id is made of
 // that and the relation's id.
 const (
 	places        = 256
-	rowTypePlace  = places - 2 // the place before it is that of its arrays
 	sequencePlace = places - 1 // of a column that SQLite numbers
 )
 
@@ -33,7 +32,7 @@ func (t *table) constraintPlace(i int) int {
 func (f *filler) ownOID(t *table, place int, index bool) int64 {
 	const base, last = 1 << 30, 6_000_000
 	if place >= places || t.OID > last {
-		f.others += 2 // a row type needs two
+		f.others++
 		return 1<<32 - f.others
 	}
 	return base + int64(t.OID)*2*places + int64(place+count(index)*places)

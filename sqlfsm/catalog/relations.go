@@ -84,6 +84,14 @@ func (f *filler) readTypes() {
 	})
 }
 
+// declaredType is columnType, but returns a domain instead of its base type.
+func declaredType(c *sqlplan.Column) pgtype.Type {
+	if c.Domain != 0 {
+		return c.Declared()
+	}
+	return columnType(c)
+}
+
 // columnType returns the type to show for a column: text for one that was declared without a type.
 func columnType(c *sqlplan.Column) pgtype.Type {
 	if c.Type.OID == 0 {

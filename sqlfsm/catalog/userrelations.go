@@ -121,7 +121,7 @@ func (f *filler) relation(r *sqlplan.Relation, o *Object, def sqlplan.Definition
 	for _, trigger := range triggers {
 		f.trigger(t, trigger)
 	}
-	f.insert("pg_class", "reltype, "+classColumns, value.Int(f.ownOID(t, rowTypePlace, false)),
+	f.insert("pg_class", "reltype, "+classColumns, value.Int(int64(r.RowType())),
 		value.Int(int64(r.OID)), value.String(r.Name), value.Int(publicOID), value.Int(ownerOID), value.Int(am),
 		value.Int(fileNode(r)), value.Float(-1), value.Bool(indexed), value.String("p"), value.String(kind), value.Int(int64(columns)), value.Int(int64(checks)),
 		value.Bool(kind != "r"), value.Bool(references || len(triggers) > 0), value.Bool(filled || query == nil), value.String(replicaIdentity(r)), value.String(r.Name))
@@ -179,7 +179,7 @@ func (f *filler) columns(t *table) int {
 		if c.Generated {
 			generated = "s"
 		}
-		f.attribute(int64(t.OID), n, c.Name, columnType(c), c.NotNull, identity, generated, hasDefault)
+		f.attribute(int64(t.OID), n, c.Name, declaredType(c), c.NotNull, identity, generated, hasDefault)
 		f.describe(pgClassOID, int64(t.OID), n, t.Name, "column", c.Name)
 		if hasDefault {
 			f.defaults++

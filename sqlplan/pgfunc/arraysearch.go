@@ -15,7 +15,7 @@ func arrayOrder(ctx Context, args []value.Value) (value.Value, error) {
 	if err != nil {
 		return value.Value{}, err
 	}
-	key, err := a.AppendOrder(nil, pgtype.ElementOf(uint32(args[1].Int())))
+	key, err := a.AppendOrder(nil, pgtype.ElementOf(uint32(args[1].Int())), typesOf(ctx).EnumLabels)
 	return value.BlobBytes(key), err
 }
 
@@ -44,16 +44,13 @@ func arrayExtreme(sign int) impl {
 }
 
 // elementKeys returns what elements of a type are compared by: equal elements have the same key. NULL has none.
-func elementKeys(list []value.Value, element uint32) ([][]byte, error) {
-	if element == pgtype.JSONB {
-		element = pgtype.Text
-	}
+func elementKeys(ctx Context, list []value.Value, element uint32) ([][]byte, error) {
 	keys := make([][]byte, len(list))
 	for i, v := range list {
 		if v.IsNull() {
 			continue
 		}
-		key, err := pgtype.ListOf(list[i:i+1]).AppendOrder(nil, element)
+		key, err := pgtype.ListOf(list[i:i+1]).AppendOrder(nil, element, typesOf(ctx).EnumLabels)
 		if err != nil {
 			return nil, err
 		}
@@ -63,13 +60,13 @@ func elementKeys(list []value.Value, element uint32) ([][]byte, error) {
 }
 
 // equalTo returns the indexes of the elements that equal x. NULL equals NULL here.
-func equalTo(a pgtype.Array, x value.Value, array value.Value) (found []int, err error) {
+func equalTo(ctx Context, a pgtype.Array, x value.Value, array value.Value) (found []int, err error) {
 	element := pgtype.ElementOf(uint32(array.Int()))
-	list, err := elementKeys(a.Elements, element)
+	list, err := elementKeys(ctx, a.Elements, element)
 	if err != nil {
 		return nil, err
 	}
-	key, err := elementKeys([]value.Value{x}, element)
+	key, err := elementKeys(ctx, []value.Value{x}, element)
 	if err != nil {
 		return nil, err
 	}
@@ -125,7 +122,7 @@ func positions(ctx Context, args []value.Value) (a pgtype.Array, found []int, er
 	if len(a.Dimensions) > 1 {
 		return a, nil, errcode.Newf(errcode.FeatureNotSupported, "searching for elements in multidimensional arrays is not supported")
 	}
-	found, err = equalTo(a, args[1], array)
+	found, err = equalTo(ctx, a, args[1], array)
 	return a, found, err
 }
 
@@ -140,7 +137,7 @@ func arrayRemove(ctx Context, args []value.Value) (value.Value, error) {
 	if len(a.Dimensions) > 1 {
 		return fail(errcode.FeatureNotSupported, "removing elements from multidimensional arrays is not supported")
 	}
-	found, err := equalTo(a, args[1], args[2])
+	found, err := equalTo(ctx, a, args[1], args[2])
 	if err != nil || len(found) == 0 {
 		return args[0], err
 	}
@@ -165,7 +162,7 @@ func arrayReplace(ctx Context, args []value.Value) (value.Value, error) {
 	if err != nil {
 		return value.Value{}, err
 	}
-	found, err := equalTo(a, args[1], args[3])
+	found, err := equalTo(ctx, a, args[1], args[3])
 	if err != nil || len(found) == 0 {
 		return args[0], err
 	}
@@ -195,11 +192,11 @@ func arrayAny(ctx Context, args []value.Value) (value.Value, error) {
 		return value.Value{}, err
 	}
 	element := pgtype.ElementOf(uint32(args[4].Int()))
-	keys, err := elementKeys(a.Elements, element)
+	keys, err := elementKeys(ctx, a.Elements, element)
 	if err != nil {
 		return value.Value{}, err
 	}
-	x, err := elementKeys(args[:1], element)
+	x, err := elementKeys(ctx, args[:1], element)
 	if err != nil {
 		return value.Value{}, err
 	}
@@ -249,7 +246,7 @@ func compareSets(ctx Context, one, other, array value.Value) (missing, common bo
 		if err != nil {
 			return false, false, err
 		}
-		if keys[i], err = elementKeys(a.Elements, pgtype.ElementOf(uint32(array.Int()))); err != nil {
+		if keys[i], err = elementKeys(ctx, a.Elements, pgtype.ElementOf(uint32(array.Int()))); err != nil {
 			return false, false, err
 		}
 	}
@@ -277,11 +274,11 @@ func widthBucket(ctx Context, args []value.Value) (value.Value, error) {
 		return fail(errcode.NullValueNotAllowed, "thresholds array must not contain NULLs")
 	}
 	element := pgtype.ElementOf(uint32(args[3].Int()))
-	thresholds, err := elementKeys(a.Elements, element)
+	thresholds, err := elementKeys(ctx, a.Elements, element)
 	if err != nil {
 		return value.Value{}, err
 	}
-	x, err := elementKeys(args[:1], element)
+	x, err := elementKeys(ctx, args[:1], element)
 	if err != nil {
 		return value.Value{}, err
 	}

@@ -8,12 +8,16 @@ import (
 
 	"github.com/quorate/quorate/internal/feature"
 	"github.com/quorate/quorate/internal/value"
+	"github.com/quorate/quorate/sqlplan/pgjson"
 	"github.com/quorate/quorate/sqlplan/pgnum"
 	"github.com/quorate/quorate/sqlplan/pgtype"
 )
 
 // CollationPrefix begins the names of the collations by which types are compared.
 const CollationPrefix = "q_"
+
+// JSONBCollation orders jsonb. Equality, keys and indexes compare its bytes.
+const JSONBCollation = CollationPrefix + "jsonb"
 
 // TypeCollation returns the name of the collation by which values of a type are compared, "" if their bytes are. Those of enums are
 // named by the planner.
@@ -33,7 +37,10 @@ const decimalCollation = "decimal"
 // GroupCollation returns the name of the collation by which DISTINCT and GROUP BY find equal values of a type, "" if their bytes are
 // equal.
 func GroupCollation(oid uint32) string {
-	if pgtype.SameStored(oid) || pgtype.InternalName(oid) == "" || pgtype.IsRow(cmp.Or(pgtype.ElementOf(oid), oid)) {
+	if pgtype.IsRow(oid) {
+		return RowCollation
+	}
+	if pgtype.SameStored(oid) || pgtype.InternalName(oid) == "" || pgtype.HasRows(oid) {
 		return ""
 	}
 	return cmp.Or(TypeCollation(oid), CollationPrefix+pgtype.InternalName(oid))
@@ -48,7 +55,7 @@ func byKey(oid uint32) func(a, b []byte) int {
 			a, err = pgtype.ReadArray(element, stored)
 		}
 		if err == nil {
-			key, err = a.AppendOrder(nil, cmp.Or(element, oid))
+			key, err = a.AppendOrder(nil, cmp.Or(element, oid), nil)
 		}
 		if err != nil {
 			return stored
@@ -62,6 +69,12 @@ func byKey(oid uint32) func(a, b []byte) int {
 func Collation(name string) func(a, b []byte) int {
 	if name = strings.ToLower(name); name == decimalCollation {
 		return pgnum.CompareText
+	}
+	switch name {
+	case JSONBCollation:
+		return pgjson.Compare
+	case RowCollation:
+		return pgtype.Defined(pgtype.Record).Compare
 	}
 	for _, d := range pgtype.Definitions() {
 		if d.Key != nil && name == CollationPrefix+d.Name {

@@ -8,16 +8,42 @@ import (
 	"github.com/quorate/quorate/sqlplan/pgtype"
 )
 
-// EnumContext is a Context that knows the enums of the schema, by the keys by which definitions name them (sqlplan.UserType). It
-// returns nil for an unknown key.
-type EnumContext interface {
-	Context
+// TypeContext is a Context that knows the user-defined types. Definitions name them by keys (sqlplan.UserType).
+type TypeContext interface {
+	// Labels and EnumLabels return the labels of an enum, nil if there is none.
 	Labels(key string) *pgtype.Labels
+	EnumLabels(oid uint32) *pgtype.Labels
+	// CheckKeyed returns an error if a value is none of an enum or a domain.
+	CheckKeyed(key string, v value.Value) error
+	// CheckValue does so for all parts of a value. The type is named as in the type table.
+	CheckValue(storedType string, v value.Value) error
 }
 
-// enumFunctions are called by what the planner writes for enums. Their answers depend on the schema, in which a label is only added
-// or renamed with all its values.
+// noTypes is the TypeContext of a database without user-defined types.
+type noTypes struct{}
+
+func (noTypes) Labels(string) *pgtype.Labels                { return nil }
+func (noTypes) EnumLabels(uint32) *pgtype.Labels            { return nil }
+func (noTypes) CheckKeyed(key string, _ value.Value) error  { return errNoType(key) }
+func (noTypes) CheckValue(name string, _ value.Value) error { return errNoType(name) }
+
+func errNoType(key string) error {
+	return errcode.Newf(errcode.UndefinedObject, "type \"%s\" does not exist", key)
+}
+
+func typesOf(ctx Context) TypeContext {
+	if types, ok := ctx.(TypeContext); ok {
+		return types
+	}
+	return noTypes{}
+}
+
+// enumFunctions are called by what the planner writes for enums and domains. Their answers depend on the schema, in which a label is
+// only added or renamed with all its values, and a domain gets only constraints that its values meet.
 var enumFunctions = []entry{
+	{"quorate_checked(text, any) any = q_checked; null level1", func(ctx Context, args []value.Value) (value.Value, error) {
+		return args[1], typesOf(ctx).CheckValue(args[0].Text(), args[1])
+	}},
 	{"quorate_is_label(text, text) bool = q_is_label; level1", isLabel},
 	{"quorate_enum(text, text) text = q_enum; level1", toEnum},
 	{"quorate_enum_array(text, text) text = q_enum_array; level1", toEnumArray},
@@ -34,12 +60,10 @@ func EnumCollation(key string) string { return enumOrder + key }
 func EnumOf(collation string) (key string, ok bool) { return strings.CutPrefix(collation, enumOrder) }
 
 func labelsOf(ctx Context, key value.Value) (*pgtype.Labels, error) {
-	if c, ok := ctx.(EnumContext); ok {
-		if l := c.Labels(key.Text()); l != nil {
-			return l, nil
-		}
+	if l := typesOf(ctx).Labels(key.Text()); l != nil {
+		return l, nil
 	}
-	return nil, errcode.Newf(errcode.UndefinedObject, "type \"%s\" does not exist", key.Text())
+	return nil, errNoType(key.Text())
 }
 
 // isLabel is the CHECK of an enum's columns.

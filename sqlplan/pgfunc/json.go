@@ -1,8 +1,8 @@
 package pgfunc
 
 import (
+	"bytes"
 	"encoding/json"
-	"math"
 
 	"github.com/quorate/quorate/internal/errcode"
 	"github.com/quorate/quorate/internal/value"
@@ -49,7 +49,7 @@ func appendJSON(dst []byte, v value.Value, oid uint32, e *pgtype.Encoding) ([]by
 	}
 	number := pgtype.IsNumber(oid) || oid == pgtype.Any && (v.Kind() == value.Integer || v.Kind() == value.Real)
 	switch {
-	case number && !math.IsInf(v.Float(), 0):
+	case number && !bytes.ContainsAny(text, "IN"): // Infinity and NaN are strings
 		return append(dst, text...), nil
 	case oid == pgtype.Timestamp || oid == pgtype.Timestamptz:
 		text = isoTimestamp(text)
@@ -94,9 +94,13 @@ func zipArrays(_ Context, args []value.Value) (value.Value, error) {
 
 // isoTimestamp changes a timestamp to the format in JSON: with a T, and minutes in the offset.
 func isoTimestamp(text []byte) []byte {
-	text[len("2006-01-02")] = 'T'
+	text, ancient := bytes.CutSuffix(text, []byte(" BC"))
+	text = bytes.Replace(text, []byte(" "), []byte("T"), 1)
 	if n := len(text); n > 3 && (text[n-3] == '+' || text[n-3] == '-') {
 		text = append(text, ":00"...)
+	}
+	if ancient {
+		text = append(text, " BC"...)
 	}
 	return text
 }

@@ -34,7 +34,7 @@ func mostFrequent(ctx Context, args []value.Value) (best value.Value, err error)
 	var key, before []byte
 	first, most := 0, 0
 	for i := 0; i < len(values) && err == nil; i++ {
-		if key, err = pgtype.ListOf(values[i:i+1]).AppendOrder(key[:0], uint32(args[1].Int())); !bytes.Equal(key, before) {
+		if key, err = pgtype.ListOf(values[i:i+1]).AppendOrder(key[:0], uint32(args[1].Int()), typesOf(ctx).EnumLabels); !bytes.Equal(key, before) {
 			first, key, before = i, before, key
 		}
 		if i-first >= most {

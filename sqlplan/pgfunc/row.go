@@ -154,18 +154,10 @@ func convert(ctx Context, args []value.Value) (value.Value, error) {
 
 // checkedResult is spendResult for a value whose enums and domains must be checked.
 func checkedResult(ctx Context, f *pgtype.Field, v value.Value) (value.Value, error) {
-	if err := f.Check(v, func(key string, v value.Value) error { return checkValue(ctx, key, v) }); err != nil {
+	if err := f.Check(v, typesOf(ctx).CheckKeyed); err != nil {
 		return v, err
 	}
 	return spendResult(ctx, v)
-}
-
-func checkValue(ctx Context, key string, v value.Value) error {
-	l, err := labelsOf(ctx, value.String(key))
-	if err != nil || v.IsNull() {
-		return err
-	}
-	return l.Check(v.Bytes())
 }
 
 // appendRowJSON writes a row as an object, with a separator between its members.

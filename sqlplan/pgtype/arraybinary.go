@@ -20,7 +20,7 @@ func parseArrayBinary(t Type, b []byte, parse func(Type, []byte) (value.Value, e
 		return value.Value{}, errBinary(t.OID)
 	}
 	dimensions := int(binary.BigEndian.Uint32(b))
-	if binary.BigEndian.Uint32(b[8:]) != element.OID {
+	if oid := binary.BigEndian.Uint32(b[8:]); oid != element.OID && !IsDomain(oid) {
 		return value.Value{}, errcode.Newf(errcode.DatatypeMismatch, "wrong element type")
 	}
 	if dimensions > MaxDimensions {

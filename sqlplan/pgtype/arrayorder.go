@@ -18,13 +18,13 @@ func SameStored(oid uint32) bool {
 }
 
 // AppendOrder appends a key of the array. The keys of arrays with elements of the same type are ordered by their bytes as
-// PostgreSQL orders the arrays: by elements, with NULL last, then by the number of elements, dimensions and bounds.
-func (a Array) AppendOrder(dst []byte, element uint32) ([]byte, error) {
-	const end, present, null = 0, 1, 2
+// PostgreSQL orders the arrays: by elements, with NULL last, then by the number of elements, dimensions and bounds. For labels see AppendKey.
+func (a Array) AppendOrder(dst []byte, element uint32, labels func(enum uint32) *Labels) ([]byte, error) {
+	const end, present = 0, 1
 	element = StoredAs(element)
 	for _, v := range a.Elements {
-		if v.IsNull() {
-			dst = append(dst, null)
+		if v.IsNull() || IsRow(element) || IsEnum(element) {
+			dst = AppendKey(dst, element, v, labels)
 			continue
 		}
 		var err error
@@ -50,9 +50,6 @@ func (a Array) appendBoundsOrder(dst []byte) []byte {
 func appendOrder(dst []byte, oid uint32, v value.Value) ([]byte, error) {
 	if d := Defined(oid); d != nil && d.Key != nil {
 		return d.Key(dst, v.Bytes()), nil
-	}
-	if IsEnum(oid) { // the order is in the schema
-		return dst, errcode.Newf(errcode.FeatureNotSupported, "comparing arrays of enums is not supported, except for equality")
 	}
 	switch oid {
 	case JSON:

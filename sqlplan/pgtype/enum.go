@@ -11,7 +11,7 @@ import (
 )
 
 // Types that users define have object ids of their own range, which say what kind of type it is. So this package needs to know
-// nothing else about them. The labels of enums are in the schema: those who read values check them (sqlplan.Schema.CheckLabels).
+// nothing else about them. The labels of enums are in the schema: those who read values check them (sqlplan.Schema.ParseText).
 const (
 	firstUserType = 1 << 29
 	afterUserType = 1 << 30

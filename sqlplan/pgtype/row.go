@@ -55,8 +55,8 @@ var (
 	unescapeFieldName = strings.NewReplacer("%25", "%", "%2C", ",", "%3A", ":")
 )
 
-// Heading returns the names and types of fields as a stored row has them: "id:23,code:1042:7". Only character(n) and numeric have their
-// modifier there, which their text format needs.
+// Heading returns the names and types of fields as a stored row has them: "id:23,code:1042:7". Only character(n) has its
+// modifier there, which its text format needs.
 func Heading(fields []Field) string {
 	var b []byte
 	for i, f := range fields {
@@ -65,7 +65,7 @@ func Heading(fields []Field) string {
 		}
 		b = append(b, escapeFieldName.Replace(f.Name)...)
 		b = strconv.AppendUint(append(b, ':'), uint64(f.Type.OID), 10)
-		if oid := f.Type.OID; f.Type.Mod >= 0 && (oid == BPChar || ElementOf(oid) == BPChar || oid == Numeric) {
+		if oid := f.Type.OID; f.Type.Mod >= 0 && (oid == BPChar || ElementOf(oid) == BPChar) {
 			b = strconv.AppendInt(append(b, ':'), int64(f.Type.Mod), 10)
 		}
 	}
