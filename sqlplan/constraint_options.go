@@ -2,6 +2,7 @@ package sqlplan
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/internal/errcode"
@@ -45,6 +46,17 @@ func (c *constraint) fullMatch() string {
 	return fmt.Sprintf("%s IN (0, %d)", strings.Join(nulls, " + "), len(nulls))
 }
 
+// nameFullMatch names a foreign key that has a CHECK. Otherwise SQLite may report that by the name of the previous constraint.
+func (t *newTable) nameFullMatch(c *constraint) {
+	if c.name != "" || c.fullMatch() == "" {
+		return
+	}
+	c.name = freeName(ObjectName(t.relation.Name, strings.Join(plain(c.columns), "_"), "fkey"), func(name string) bool {
+		return slices.Contains(ConstraintNames(t.relation.Name, t.relation.constraints), name) ||
+			slices.ContainsFunc(t.def.constraints, func(other constraint) bool { return other.name == name })
+	})
+}
+
 // referenceOptions writes what follows a foreign key.
 func (p *printer) referenceOptions(c *constraint) {
 	if condition := c.fullMatch(); condition != "" {
@@ -58,10 +70,7 @@ func (p *printer) referenceOptions(c *constraint) {
 // referenceOptions reads what printer.referenceOptions has written.
 func (p *definitionParser) referenceOptions(c *Constraint) {
 	if c.MatchFull && len(c.Columns) > 1 && p.accept("check") {
-		from := p.tok.end
-		if p.skip(); from < p.last {
-			c.Stored = p.src[from : p.last-1]
-		}
+		p.skip()
 	}
 	c.NotValid = p.commentBefore() == notValidComment
 }

@@ -60,6 +60,7 @@ func (x *Constraint) needs(key *Constraint) bool {
 
 // comparable refuses a foreign key whose columns have other types than the referenced ones. SQLite would find no row.
 func (t *newTable) comparable(c *constraint, col *Column) {
+	t.nameFullMatch(c)
 	target := t.relation
 	if !sameName(c.ref.table.name, target.Name) {
 		target = t.r.schema.find(c.ref.table.name)
