@@ -275,7 +275,7 @@ func (s *session) failBlock() {
 	if len(s.block.savepoints) > 0 {
 		for _, p := range s.portals {
 			// ROLLBACK TO closes those that were declared later. Rows in a view that is about to be closed are lost.
-			p.spared = p.cursor && p.rows != nil && (p.view != nil || s.own != nil || s.hasSnapshot() && failed.long)
+			p.spared = p.cursor && p.rows != nil && (p.view != nil || p.state == portalDone || s.own != nil || s.hasSnapshot() && failed.long)
 		}
 	}
 	if s.hasSnapshot() && failed.long && len(s.block.savepoints) > 0 {

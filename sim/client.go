@@ -28,7 +28,7 @@ type pendingCall struct {
 // pendingRead is a read that waits for its read index.
 type pendingRead struct {
 	op       *operation
-	client   *client
+	done     func() // is called when it is over
 	question driver.Question
 	floor    raft.Index // the index that it must see
 	over     bool
@@ -193,7 +193,7 @@ func (n *node) forget(call *pendingCall) {
 
 // read starts a linearizable read on a running node.
 func (w *World) read(n *node, c *client, key uint8) *pendingRead {
-	r := &pendingRead{op: w.history.begin(op{kind: opRead, key: key}), client: c, floor: w.oracle.acknowledged}
+	r := &pendingRead{op: w.history.begin(op{kind: opRead, key: key}), done: c.done, floor: w.oracle.acknowledged}
 	r.question = n.reads.Ask()
 	n.readers = append(n.readers, r)
 	return r
@@ -223,7 +223,7 @@ func (n *node) answerReads() {
 		n.world.oracle.acknowledged = max(n.world.oracle.acknowledged, n.machine.index)
 		n.world.history.end(r.op, outcome{value: n.machine.registers[r.op.op.key]})
 		r.over = true
-		r.client.done()
+		r.done()
 	}
 }
 
@@ -235,7 +235,7 @@ func (w *World) abandonCalls(n *node) {
 	}
 	for _, r := range n.readers {
 		r.over = true
-		r.client.done()
+		r.done()
 	}
 	n.open, n.calls, n.readers = nil, nil, nil
 	w.abandonTransactions(n)

@@ -22,7 +22,8 @@
 // must elect a leader and serve clients within a bounded time while the other nodes are away. Last, they end for all
 // nodes, which must reach the same state. The clients' history must be linearizable.
 //
-// In half of the runs, some clients run interactive transactions (transactions.go).
+// In half of the runs, some clients run interactive transactions with locks (transactions.go), and in a quarter
+// serializable ones (lists.go).
 //
 // The package may import raft, raft/wal, node/driver, the types of transport and sqlfsm, and internal/vfs. It reads
 // no clock and starts no goroutine in a run, and nothing depends on the order of a map.

@@ -10,6 +10,7 @@ import (
 // same time.
 type history struct {
 	operations []*operation
+	lists      []*listTransaction
 	clock      int64
 	values     uint64
 }
@@ -98,7 +99,7 @@ func (w *World) checkHistory() {
 			}
 			o.Output, o.Call, o.Return = c.outcome, c.stamp, c.stamp
 		}
-		if x.op.kind != opInsert {
+		if x.op.kind != opInsert && x.op.kind != opAppend {
 			byKey[x.op.key] = append(byKey[x.op.key], o)
 		}
 	}

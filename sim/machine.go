@@ -19,6 +19,7 @@ const (
 	opSwap                // writes the register if its value is old (compare and set)
 	opInsert
 	opCommit // opSwap that also needs the register other to have the value seen
+	opAppend // appends value to the lists in key, if those in other are unchanged since the index old (lists.go)
 )
 
 // op is an operation on a key, which names a register and a set. Written values are unique, so that a value
@@ -107,6 +108,7 @@ type machineState struct {
 	inserted  [maxKeys]uint64 // number of elements in the set
 	sets      [maxKeys]uint64 // hash of the elements, in the order of insertion
 	sessions  sessions.Memory // the product's own code
+	listState
 }
 
 // applied is the result of an entry.
@@ -173,6 +175,9 @@ func (s *machineState) recall(data []byte) (a applied, ok bool) {
 
 // execute executes a new command.
 func (s *machineState) execute(o op) outcome {
+	if o.kind == opAppend {
+		return outcome{changed: s.commit(o, uint64(s.index))}
+	}
 	before := outcome{value: s.registers[o.key], changed: true}
 	switch o.kind {
 	case opWrite:
@@ -204,7 +209,7 @@ var hashSeed = maphash.MakeSeed()
 
 // hash is never 0.
 func (s *machineState) hash() uint64 {
-	h := maphash.Comparable(hashSeed, [...][maxKeys]uint64{{uint64(s.term)}, s.registers, s.inserted, s.sets})
+	h := maphash.Comparable(hashSeed, [...][maxKeys]uint64{{uint64(s.term), s.hashed}, s.registers, s.inserted, s.sets})
 	s.sessions.Rows(func(r sessions.Row) {
 		h = maphash.Comparable(hashSeed, [...]uint64{h, r.Node, r.Session, r.Registered, r.Low, maphash.Bytes(hashSeed, r.Window)})
 	})
@@ -214,7 +219,7 @@ func (s *machineState) hash() uint64 {
 // copy returns a deep copy. The sessions are copied through their rows, as on disk and in snapshots.
 func (s *machineState) copy() machineState {
 	c := *s
-	c.sessions = sessions.Memory{}
+	c.sessions, c.listState = sessions.Memory{}, s.listState.copy()
 	s.sessions.Rows(func(r sessions.Row) {
 		if err := c.sessions.Load(r); err != nil {
 			panic(violation(err.Error()))

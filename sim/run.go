@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"runtime/debug"
@@ -39,6 +40,7 @@ type Result struct {
 	Reads         int
 	FromSnapshots int // writes whose outcome came from a snapshot instead of their entry
 	Transactions  int
+	Serializable  int // committed transactions on lists
 	Conflicts     int // transactions that were refused because others had got their locks
 	Deadlocks     int
 	Injected      FaultCounts
@@ -90,7 +92,7 @@ func (w *World) report(r *Result) {
 	r.Events, r.Time, r.Injected = w.events, w.now, w.counts
 	r.Elections = len(w.oracle.leaders)
 	r.Crashes = w.counts[Crashes.number()] + w.counts[SyncErrors.number()]
-	r.Transactions, r.Conflicts, r.Deadlocks = w.ended, w.conflicts, w.deadlocks
+	r.Transactions, r.Conflicts, r.Deadlocks, r.Serializable = w.ended, w.conflicts, w.deadlocks, w.serializable
 	r.Writes, r.FromSnapshots = len(w.oracle.confirmed), w.fromSnapshots
 	for _, x := range w.history.operations {
 		if x.op.kind == opRead && x.to != 0 {
@@ -283,4 +285,9 @@ func (w *World) final() {
 		}
 	}
 	w.checkHistory()
+	newest := slices.MaxFunc(w.nodes, func(a, b *node) int { return cmp.Compare(a.machine.index, b.machine.index) })
+	var err error
+	if w.serializable, err = checkLists(w.history.lists, newest.machine.lists); err != nil {
+		w.fail("%v", err)
+	}
 }

@@ -7,7 +7,7 @@ type Totals struct {
 	Seeds, Events, Elections, Crashes, Writes, Reads, FromSnapshots int
 	Time                                                            Time
 	Injected                                                        FaultCounts
-	Transactions, Conflicts, Deadlocks, Violations                  int
+	Transactions, Conflicts, Deadlocks, Serializable, Violations    int
 }
 
 // Add adds a result.
@@ -22,6 +22,7 @@ func (t *Totals) Add(r *Result) {
 	t.Transactions += r.Transactions
 	t.Conflicts += r.Conflicts
 	t.Deadlocks += r.Deadlocks
+	t.Serializable += r.Serializable
 	t.Time += r.Time
 	t.Injected.Add(&r.Injected)
 	if r.Violation != "" {
@@ -30,6 +31,6 @@ func (t *Totals) Add(r *Result) {
 }
 
 func (t *Totals) String() string {
-	return fmt.Sprintf("seeds %d, events %d, virtual hours %.2f, writes %d (%d from snapshots), reads %d, transactions %d (%d conflicts, %d deadlocks), elections %d, crashes %d; faults: %v; violations %d",
-		t.Seeds, t.Events, float64(t.Time)/float64(Second)/3600, t.Writes, t.FromSnapshots, t.Reads, t.Transactions, t.Conflicts, t.Deadlocks, t.Elections, t.Crashes, &t.Injected, t.Violations)
+	return fmt.Sprintf("seeds %d, events %d, virtual hours %.2f, writes %d (%d from snapshots), reads %d, transactions %d (%d conflicts, %d deadlocks), serializable %d, elections %d, crashes %d; faults: %v; violations %d",
+		t.Seeds, t.Events, float64(t.Time)/float64(Second)/3600, t.Writes, t.FromSnapshots, t.Reads, t.Transactions, t.Conflicts, t.Deadlocks, t.Serializable, t.Elections, t.Crashes, &t.Injected, t.Violations)
 }

@@ -40,6 +40,9 @@ type transaction struct {
 func (w *World) startLockers(seed uint64) {
 	r := rand.New(rand.NewPCG(seed, 5))
 	if r.IntN(2) == 0 {
+		if r.IntN(2) == 0 {
+			w.startAppenders(r)
+		}
 		return
 	}
 	for range 2 + r.IntN(5) {

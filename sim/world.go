@@ -27,10 +27,10 @@ type World struct {
 	clients []*client
 	history history
 
-	transactions                []*transaction          // open
-	writers                     map[uint64]*transaction // by the value that they write
-	ended, conflicts, deadlocks int                     // transactions
-	sessions                    uint64                  // numbers the node sessions
+	transactions                              []*transaction          // open
+	writers                                   map[uint64]*transaction // by the value that they write
+	ended, conflicts, deadlocks, serializable int                     // transactions
+	sessions                                  uint64                  // numbers the node sessions
 
 	// repeatable are the applied commands and registrations, in log order.
 	repeatable    [][]byte

@@ -318,7 +318,7 @@ func (f *FSM) applySQL(e *Entry, r *Result, known *batchFailure) error {
 	}
 	f.budget.quick = false
 	before := f.writer.schema
-	clear(f.changes.before)
+	f.changes.Begin()
 	defined, err := run(e, r)
 	if err == nil {
 		err = f.checkEntry(defined, before)
@@ -368,7 +368,7 @@ func (f *FSM) endEntry(e *Entry, r *Result, defined bool, failure error) error {
 	if f.writer.db.Autocommit() {
 		return &batchFailure{index: e.Index, err: refusal, sequences: f.sequences.Touched()}
 	}
-	f.changes.undo()
+	f.changes.Undo()
 	r.Err = refusal
 	if err := f.runOwn(f.own.rollbackTo); err != nil {
 		return err

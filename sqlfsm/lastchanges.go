@@ -8,14 +8,11 @@ import (
 	"github.com/quorate/quorate/internal/feature"
 	"github.com/quorate/quorate/internal/sqlite"
 	"github.com/quorate/quorate/internal/value"
+	"github.com/quorate/quorate/sqlfsm/changes"
 	"github.com/quorate/quorate/sqlplan"
 )
 
-// A SERIALIZABLE transaction can be committed if no table that it has read has changed since its snapshot: then it would
-// have the same results if it had run entirely at the place of its entry in the log. All nodes must decide that alike, also
-// after a restart, so the database has the last entry that has changed each table.
-
-// createChanges creates the table of that. The text must not change: see createScript.
+// createChanges creates the table of package changes. The text must not change: see createScript.
 const createChanges = `
 CREATE TABLE main._quorate_changes (
   relation TEXT PRIMARY KEY, -- in lower case
@@ -25,10 +22,7 @@ CREATE TABLE main._quorate_changes (
 
 // lastChanges are the rows of that table, as of the last applied entry.
 type lastChanges struct {
-	entries map[string]uint64
-	unsaved map[string]bool // changed by the running batch
-	// before has what the running entry has replaced, 0 for nothing. An entry that fails has changed no table.
-	before map[string]uint64
+	*changes.Memory
 	// The table and entry of the last row, because most changes are of the same. DDL sets table to 0, because SQLite may
 	// use the memory of the name for another.
 	table sqlite.Name
@@ -51,40 +45,21 @@ func (l *lastChanges) note(table string, index uint64) {
 	if strings.HasPrefix(name, reservedPrefix) || strings.HasPrefix(name, "sqlite_") {
 		return
 	}
-	if _, known := l.before[name]; !known {
-		l.before[name] = l.entries[name]
-	}
-	l.entries[name] = index
-	l.unsaved[name] = true
+	l.Note(name, index)
 }
 
 // forget forgets all changes: those before the table exists must not be in it, because other nodes may have written them with
 // an earlier batch.
-func (l *lastChanges) forget() {
-	clear(l.entries)
-	clear(l.unsaved)
-	clear(l.before)
-}
-
-// undo undoes the changes of the running entry.
-func (l *lastChanges) undo() {
-	for name, index := range l.before {
-		if index == 0 {
-			delete(l.entries, name)
-		} else {
-			l.entries[name] = index
-		}
-	}
-}
+func (l *lastChanges) forget() { l.Memory = changes.New() }
 
 // loadChanges reads the table.
 func (f *FSM) loadChanges() error {
-	f.changes = lastChanges{entries: make(map[string]uint64), unsaved: make(map[string]bool), before: make(map[string]uint64)}
+	f.changes = lastChanges{Memory: changes.New()}
 	if f.meta.level < feature.ClockReset {
 		return nil
 	}
 	return f.writer.query("SELECT relation, entry FROM main._quorate_changes", func(row []value.Value) {
-		f.changes.entries[row[0].Text()] = uint64(row[1].Int())
+		f.changes.Load(row[0].Text(), uint64(row[1].Int()))
 	})
 }
 
@@ -98,20 +73,12 @@ func (f *FSM) cleared(tables []string) {
 // saveChanges writes the rows that the batch has changed.
 func (f *FSM) saveChanges() error {
 	f.changes.table = 0
-	if f.meta.level < feature.ClockReset {
-		clear(f.changes.unsaved)
-		return nil
-	}
-	for name := range f.changes.unsaved {
-		if f.changes.entries[name] == 0 {
-			continue // undone
+	return f.changes.Save(func(table string, index uint64) error {
+		if f.meta.level < feature.ClockReset {
+			return nil
 		}
-		if err := f.runOwn(f.own.setChange, value.String(name), value.Int(int64(f.changes.entries[name]))); err != nil {
-			return err
-		}
-	}
-	clear(f.changes.unsaved)
-	return nil
+		return f.runOwn(f.own.setChange, value.String(table), value.Int(int64(index)))
+	})
 }
 
 // appendReads appends the part of an entry that names the tables that a SERIALIZABLE transaction has read.
@@ -131,11 +98,11 @@ func (f *FSM) checkReads(d *decoder, sameSchema bool) error {
 	if d.err != nil || len(snapshot) != 1 {
 		return fmt.Errorf("%w: the tables that a transaction has read", errMalformed)
 	}
-	conflict := !sameSchema
+	names := make([]string, len(tables))
 	for i := range tables {
-		conflict = conflict || f.changes.entries[tables[i].Text()] > uint64(snapshot[0].Int())
+		names[i] = tables[i].Text()
 	}
-	if !conflict {
+	if sameSchema && !f.changes.Since(uint64(snapshot[0].Int()), names) {
 		return nil
 	}
 	return errcode.Newf(errcode.SerializationFailure, "could not serialize access due to read/write dependencies among transactions").

@@ -58,7 +58,7 @@ func (p *parser) declare() statement {
 				scroll = NoScroll
 			}
 			if p.expect("scroll"); x.Scroll != MayScroll && x.Scroll != scroll {
-				p.fail(p.last, errcode.InvalidCursorDefinition, "cannot specify both SCROLL and NO SCROLL")
+				p.stop(p.fail(p.last, errcode.InvalidCursorDefinition, "cannot specify both SCROLL and NO SCROLL"))
 			}
 			x.Scroll = scroll
 		default:

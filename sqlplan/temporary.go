@@ -132,7 +132,7 @@ func createdRelation(s statement) (*tableRef, *OnCommit) {
 
 func (p *parser) makeTemporary(t *tableRef) {
 	if t.schema != "" && t.schema != "pg_temp" && t.schema != TemporarySchema.Name {
-		p.fail(t.pos, errcode.InvalidTableDefinition, "cannot create temporary relation in non-temporary schema")
+		p.stop(p.fail(t.pos, errcode.InvalidTableDefinition, "cannot create temporary relation in non-temporary schema"))
 	}
 	t.schema = "pg_temp"
 }

@@ -420,4 +420,42 @@ var List = []Mutation{
 		Old:  "if err := s.rewrite(r, s.synced, end); err != nil {",
 		New:  "if err := s.rewrite(r, end, end); err != nil {",
 	},
+
+	// Serializable transactions.
+
+	{
+		Name: "next-entry-in-snapshot",
+		Rule: "a snapshot has no entry after its index",
+		File: "sqlfsm/changes/memory.go",
+		Old:  "m.entries[table] > snapshot",
+		New:  "m.entries[table] > snapshot+1",
+	},
+	{
+		Name: "one-read-table-checked",
+		Rule: "all tables that were read are checked",
+		File: "sqlfsm/changes/memory.go",
+		Old:  "range tables {",
+		New:  "range tables[:min(1, len(tables))] {",
+	},
+	{
+		Name: "change-not-saved",
+		Rule: "the last change of a table survives restarts and snapshots",
+		File: "sqlfsm/changes/memory.go",
+		Old:  "m.unsaved[table] = true",
+		New:  "",
+	},
+	{
+		Name: "undo-forgets-earlier-change",
+		Rule: "a failed entry restores the last change before it",
+		File: "sqlfsm/changes/memory.go",
+		Old:  "m.before[table] = m.entries[table]",
+		New:  "m.before[table] = 0",
+	},
+	{
+		Name: "undo-of-earlier-entries",
+		Rule: "a failed entry undoes only its own changes",
+		File: "sqlfsm/changes/memory.go",
+		Old:  "{ clear(m.before) }",
+		New:  "{}",
+	},
 }
