@@ -90,5 +90,5 @@ func castNamed(x *call) (to pgtype.Type, ok bool) {
 	if !known || pgtype.InternalName(oid) != x.name || x.distinct || x.order != nil || x.filter != nil || x.over != nil {
 		return to, false
 	}
-	return pgtype.Of(oid), (isText(oid) || isText(from)) && pgtype.CastOf(from, oid) >= explicit
+	return pgtype.Of(oid), (isText(oid) || pgtype.IsString(from)) && pgtype.CastOf(from, oid) >= explicit
 }

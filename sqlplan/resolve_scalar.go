@@ -31,7 +31,26 @@ func (r *resolver) declaredOperator(pos int, op string, args ...expr) expr {
 		return nil
 	}
 	r.needsLevel(pos, "the operator "+op)
-	return r.applyFunction(&call{node: node{pos: pos}, name: op, args: slices.Clone(args)}, best, nil)
+	x := &call{node: node{pos: pos}, name: op, args: slices.Clone(args)}
+	e := r.applyFunction(x, best, nil)
+	switch op {
+	case "<<", "<<=":
+		return r.withinNetwork(e, x.args[0], x.args[1])
+	case ">>", ">>=":
+		return r.withinNetwork(e, x.args[1], x.args[0])
+	}
+	return e
+}
+
+// withinNetwork adds the bounds of a network to a test for its addresses, so that SQLite can use an index.
+func (r *resolver) withinNetwork(test, address, network expr) expr {
+	c, isConstant := network.(*constant)
+	if _, isColumn := address.(*columnRef); !isColumn || !isConstant || c.typ.OID != pgtype.Inet || c.val.IsNull() || r.stored != "" {
+		return test
+	}
+	first, last := pgtype.NetworkBounds(c.val.Bytes())
+	bounds := &between{node: *test.base(), x: r.comparedBy(address, "<"), lo: &constant{node: c.node, val: first}, hi: &constant{node: c.node, val: last}}
+	return &logical{node: bounds.node, op: "AND", args: []expr{bounds, test}}
 }
 
 // prefixFunctions are the functions for prefix operators.

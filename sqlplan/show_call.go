@@ -97,6 +97,9 @@ func (d *shower) syntax(x *call, as uint32) (out shown, ok bool) {
 	case "q_decimal", "q_inexact", "q_nearest", "q_equal_number":
 		return d.converted(x.args[0], pgtype.Numeric), true
 	case "q_neg", "q_interval_neg", "q_decimal_neg":
+		if c, ok := x.args[0].(*constant); ok && c.val.Kind() == value.Real {
+			return d.prefixed("-", typedConstant(c, pgtype.Float8)), true
+		}
 		return d.prefixed("-", x.args[0]), true
 	case "coalesce":
 		return d.choice("COALESCE", x.args, as), true

@@ -109,6 +109,9 @@ func scalar(oid uint32) uint32 {
 // needsZone reports whether a conversion depends on the session's time zone.
 func needsZone(from, to uint32) bool {
 	from, to = scalar(from), scalar(to)
+	if to == pgtype.Timetz {
+		return from != to
+	}
 	return (from == pgtype.Timestamptz) != (to == pgtype.Timestamptz) &&
 		(timeRank(from) > 0 || timeRank(to) > 0)
 }
@@ -147,7 +150,7 @@ func (r *resolver) coerce(e expr, to pgtype.Type, c pgtype.CastContext) expr {
 	if r.err != nil || to.OID == 0 {
 		return r.forSQLite(e)
 	}
-	if !r.knowsType(n.pos, to) {
+	if !r.knowsType(n.pos, to) || !r.knowsType(n.pos, n.typ) {
 		return e
 	}
 	if pgtype.HasRows(to.OID) || pgtype.HasRows(n.typ.OID) {
@@ -196,6 +199,9 @@ func (r *resolver) coerce(e expr, to pgtype.Type, c pgtype.CastContext) expr {
 
 // knowsType refuses types that version 0.1.0 did not have, if the cluster may have members of it.
 func (r *resolver) knowsType(pos int, t pgtype.Type) bool {
+	if d := pgtype.Defined(scalar(t.OID)); d != nil && d.Since > r.schema.Level {
+		r.needsLevel(pos, "the type "+formatType(t))
+	}
 	if t.OID == pgtype.Interval && t.Mod > 0xffff && !r.hasTimes() {
 		r.unsupported(pos, "INTERVAL with a field")
 		return false
@@ -242,7 +248,7 @@ func (r *resolver) castCall(e expr, from, to pgtype.Type, c pgtype.CastContext) 
 	}
 	call := &emitCall{node: node{pos, to}, name: pgfunc.CastName(pgtype.StoredAs(to.OID), c != assigned)}
 	call.args = []expr{e, integer(pos, int64(from.OID))}
-	if pgtype.IsTime(scalar(from.OID)) || pgtype.IsTime(to.OID) || scalar(from.OID) == pgtype.Numeric || to.OID == pgtype.Numeric || from.OID == pgtype.JSONB && pgtype.IsNumber(to.OID) || isText(from.OID) && isFloat(to.OID) {
+	if isCorrectedCast(scalar(from.OID), to.OID) {
 		call.name = r.timeFunction(call.name)
 	}
 	zone, style := needsZone(from.OID, to.OID), r.castStyle(pos, from.OID, to.OID)
@@ -258,6 +264,12 @@ func (r *resolver) castCall(e expr, from, to pgtype.Type, c pgtype.CastContext) 
 		call.args = append(call.args, text(pos, style))
 	}
 	return call
+}
+
+// isCorrectedCast reports whether a cast differs from that of version 0.1.0.
+func isCorrectedCast(from, to uint32) bool {
+	corrected := func(oid uint32) bool { return pgtype.IsTime(oid) || oid == pgtype.Numeric || oid == pgtype.OID }
+	return corrected(from) || corrected(to) || pgtype.Defined(to) != nil || from == pgtype.JSONB && pgtype.IsNumber(to) || isText(from) && isFloat(to) || to == pgtype.Char
 }
 
 func integer(pos int, i int64) *constant {
@@ -310,7 +322,7 @@ func (r *resolver) convertConstant(x *constant, to pgtype.Type, c pgtype.CastCon
 		return pgtype.Cast(x.val, from, to, settings, c == explicit)
 	}
 	zone := time.UTC
-	hasZone := func(oid uint32) bool { return scalar(oid) == pgtype.Timestamptz }
+	hasZone := func(oid uint32) bool { return scalar(oid) == pgtype.Timestamptz || scalar(oid) == pgtype.Timetz }
 	if needsZone(from.OID, to.OID) || from.OID == pgtype.Unknown && hasZone(to.OID) {
 		zone = r.location()
 	}

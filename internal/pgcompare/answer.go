@@ -21,6 +21,9 @@ type Answer struct {
 // notSupported is the SQLSTATE with which Quorate refuses what it does not have.
 const notSupported = "0A000"
 
+// overLimit is the SQLSTATE for a value that is too large. Quorate's limits are lower than PostgreSQL's.
+const overLimit = "54000"
+
 // Ask sends a statement and reads the whole answer. Parameters are sent as texts, without types.
 func Ask(ctx context.Context, c *pgconn.PgConn, sql string, parameters ...string) (*Answer, error) {
 	values := make([][]byte, len(parameters))
@@ -73,5 +76,5 @@ func (a *Answer) String() string {
 	if a.Code != "" {
 		return a.Code + " " + a.Message
 	}
-	return strings.Join(a.Columns, ", ") + ": " + strings.Join(a.Rows, "; ")
+	return fmt.Sprintf("%s: %.1000s", strings.Join(a.Columns, ", "), strings.Join(a.Rows, "; "))
 }

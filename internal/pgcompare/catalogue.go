@@ -1,110 +1,118 @@
 package pgcompare
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// signature is a function, operator, cast or aggregate of the catalogue.
+// signature is a function, operator, cast or aggregate of PostgreSQL's catalogue.
 type signature struct {
-	name   string // as in messages: "lower(text)"
-	parts  []string
-	args   []uint32
-	result uint32
+	class     string // function, operator or cast
+	name      string // as in messages: "lower(text)"
+	parts     []string
+	args      []uint32
+	result    uint32
+	aggregate bool
+	example   *expression // a call with ordinary arguments; nil if it cannot be compared
 }
 
-// signatures are those that a server has and whose arguments have known kinds.
+// signatures are those from which random statements are made.
 type signatures struct {
 	scalars    map[uint32][]signature // by result
 	aggregates []signature
 }
 
 // changing matches functions whose results differ between two servers or two moments.
-const changing = `^(pg_|inet_(client|server)|has_|current_|txid|obj_desc|col_desc|shobj|to_reg|hash|row_security|set_config|version|getdatabase|` +
-	`age$|now$|transaction_t|statement_t|enum_|.*(in|out|recv|send)$|uuid_gen|gen_random|quorate|q_|currtid|lo_|binary_up|xid|format_type)`
+const changing = `^(pg_(?!size)|inet_(client|server)|has_|current_|session_user|txid|obj_desc|col_desc|shobj|to_reg|reg[^er]|regrole|row_security|version|get[dp]|` +
+	`now$|transaction_t|statement_t|currtid|lo_|binary_up|format_type|oidvectortypes)`
 
-func readSignatures(ctx context.Context, c *pgconn.PgConn, known []kind) (*signatures, error) {
-	s := &signatures{scalars: map[uint32][]signature{}}
-	add := func(name string, parts []string, args []uint32, result uint32, aggregate bool) {
-		if !slices.ContainsFunc(known, func(k kind) bool { return k.oid == result }) && !aggregate {
-			return
-		}
-		for _, a := range args {
-			if !slices.ContainsFunc(known, func(k kind) bool { return k.oid == a }) {
-				return
-			}
-		}
-		sig := signature{name, parts, args, result}
-		if aggregate && args != nil && (args[0] == 700 || args[0] == 701) && result == args[0] && parts[0] != `"max"(` && parts[0] != `"min"(` {
-			return // SQLite adds floats more exactly
-		}
-		if aggregate {
-			s.aggregates = append(s.aggregates, sig)
-		} else {
-			s.scalars[result] = append(s.scalars[result], sig)
-		}
-	}
-	err := s.read(ctx, c, `select proname, proargtypes::text, prorettype::text, prokind::text from pg_proc
-		where prokind in ('f', 'a') and not proretset and provolatile <> 'v' and provariadic = 0 and proname !~ '`+changing+`' order by proname, 2`,
-		func(row []string) {
-			args := oids(row[1])
-			parts := append([]string{`"` + row[0] + `"(`}, slices.Repeat([]string{", "}, max(len(args)-1, 0))...)
-			if len(args) == 0 {
-				parts[0] += ")"
-			} else {
-				parts = append(parts, ")")
-			}
-			add(row[0]+"("+row[1]+")", parts, args, oids(row[2])[0], row[3] == "a")
-		})
-	if err != nil {
-		return nil, err
-	}
-	err = s.read(ctx, c, `select oprname, oprleft::text, oprright::text, oprresult::text from pg_operator order by oprname, oprleft, oprright`,
-		func(row []string) {
-			left, right := oids(row[1])[0], oids(row[2])[0]
-			if left == 0 {
-				add(row[0]+" "+row[2], []string{"(" + row[0] + " ", ")"}, []uint32{right}, oids(row[3])[0], false)
-				return
-			}
-			add(row[1]+" "+row[0]+" "+row[2], []string{"(", " " + row[0] + " ", ")"}, []uint32{left, right}, oids(row[3])[0], false)
-		})
-	if err != nil {
-		return nil, err
-	}
-	for _, from := range known {
-		for _, to := range known {
-			add(from.name+"::"+to.name, []string{"(", ")::" + to.name}, []uint32{from.oid}, to.oid, false)
-		}
-	}
-	return s, nil
-}
+// listSignatures returns the class, the name, a call with ? for the arguments, their types, the result's type, whether it is an
+// aggregate, and whether it can be compared. It leaves out the functions that only serve types, indexes and aggregates.
+const listSignatures = `
+select 'function', p.oid::regprocedure::text, '"' || proname || '"(' || substr(repeat(', ?', pronargs), 3) || ')', proargtypes::text, prorettype, prokind = 'a',
+	prokind <> 'w' and provolatile <> 'v' and proname !~ '` + changing + `' and (proname <> 'age' or pronargs = 2) and not proretset
+	and p.oid not in (select aggfnoid from pg_aggregate where aggkind <> 'n')
+from pg_proc p
+where pronamespace = 11 and not (proargtypes::oid[] || prorettype) && '{internal,cstring,trigger}'::regtype[]::oid[]
+	and p.oid not in (select typsend from pg_type union select amproc from pg_amproc)
+	and (p.oid in (select oprcode from pg_operator) or p.oid not in (select unnest(array[aggtransfn, aggfinalfn, aggcombinefn, aggminvtransfn]) from pg_aggregate))
+union all
+select 'operator', oid::regoperator::text, case oprleft when 0 then '(' else '(? ' end || replace(oprname, '?', '¿') || ' ?)',
+	concat_ws(' ', nullif(oprleft, 0), oprright), oprresult, false, true
+from pg_operator
+order by 1, 2`
 
-func (s *signatures) read(ctx context.Context, c *pgconn.PgConn, sql string, each func([]string)) error {
-	result := c.ExecParams(ctx, sql, nil, nil, nil, nil).Read()
+// concrete has the types with which polymorphic ones are tried.
+var concrete = map[uint32]uint32{2276: 25, 2277: 1007, 2283: 23, 2776: 23, 5077: 23, 5078: 1007, 3831: 3904}
+
+func readCatalogue(ctx context.Context, postgres *pgconn.PgConn) (all []signature, err error) {
+	result := postgres.ExecParams(ctx, listSignatures, nil, nil, nil, nil).Read()
 	if result.Err != nil {
-		return fmt.Errorf("pgcompare: the catalogue: %w", result.Err)
+		return nil, fmt.Errorf("pgcompare: the catalogue: %w", result.Err)
 	}
 	for _, row := range result.Rows {
-		texts := make([]string, len(row))
-		for i := range row {
-			texts[i] = string(row[i])
+		s := signature{class: string(row[0]), name: string(row[1]), args: oids(row[3]), result: oids(row[4])[0], aggregate: row[5][0] == 't'}
+		for part := range strings.SplitSeq(string(row[2]), "?") {
+			s.parts = append(s.parts, strings.ReplaceAll(part, "¿", "?"))
 		}
-		each(texts)
+		if row[6][0] == 't' {
+			s.example = s.call()
+		}
+		all = append(all, s)
 	}
-	return nil
+	for _, from := range kinds {
+		for _, to := range kinds {
+			s := signature{class: "cast", name: from.name + "::" + to.name, parts: []string{"(", ")::" + to.name}, args: []uint32{from.oid}, result: to.oid}
+			s.example = &expression{to.oid, s.parts, []*expression{from.ordinary()}}
+			all = append(all, s)
+		}
+	}
+	return all, nil
+}
+
+// call returns a call with ordinary arguments, or nil if there are none.
+func (s *signature) call() *expression {
+	e := &expression{oid: s.result, parts: s.parts}
+	for _, oid := range s.args {
+		k := kindOf(oid)
+		if k == nil {
+			return nil
+		}
+		e.args = append(e.args, k.ordinary())
+	}
+	return e
+}
+
+// supported returns the signatures that Quorate does not refuse, without the casts that do not exist.
+func supported(ctx context.Context, quorate *pgconn.PgConn, all []signature) (*signatures, error) {
+	found := &signatures{scalars: map[uint32][]signature{}}
+	for _, s := range all {
+		if s.example == nil {
+			continue
+		}
+		switch a, err := Ask(ctx, quorate, "select "+s.example.String()); {
+		case err != nil:
+			return nil, err
+		case a.Code != "" && !isDataError(a):
+		case s.aggregate:
+			found.aggregates = append(found.aggregates, s)
+		default:
+			found.scalars[s.result] = append(found.scalars[s.result], s)
+		}
+	}
+	return found, nil
 }
 
 // oids reads an oidvector.
-func oids(s string) []uint32 {
-	var list []uint32
-	for _, word := range strings.Fields(s) {
-		n, _ := strconv.ParseUint(word, 10, 32)
-		list = append(list, uint32(n))
+func oids(text []byte) (list []uint32) {
+	for word := range strings.FieldsSeq(string(text)) {
+		n, _ := strconv.ParseUint(word, 10, 32) // PostgreSQL has written it
+		list = append(list, cmp.Or(concrete[uint32(n)], uint32(n)))
 	}
 	return list
 }

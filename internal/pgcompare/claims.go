@@ -2,48 +2,40 @@ package pgcompare
 
 import (
 	"context"
-	"maps"
-	"slices"
+	"fmt"
 )
 
-// Claims calls every function and operator of Quorate's catalogue with ordinary arguments, and every cast.
-func (c *Comparison) Claims(ctx context.Context) (all int, refused []string, different []*Difference, err error) {
-	for _, result := range slices.Sorted(maps.Keys(c.signatures.scalars)) {
-		for _, s := range c.signatures.scalars[result] {
-			all++
-			d, no, err := c.claim(ctx, s)
-			if err != nil {
-				return 0, nil, nil, err
-			}
-			if no {
-				refused = append(refused, s.name)
-			}
-			if d != nil {
-				different = append(different, d)
-			}
+// Share says how many of PostgreSQL's functions or operators Quorate has.
+type Share struct {
+	All     int // that SQL can call
+	Tried   int // those with arguments of the types in values.go, and results that are equal on all servers
+	Refused []string
+}
+
+func (s *Share) String() string {
+	return fmt.Sprintf("%d of %d that were tried, of %d in all", s.Tried-len(s.Refused), s.Tried, s.All)
+}
+
+// Claims calls the functions, operators and casts of PostgreSQL's catalogue with ordinary arguments. It returns the shares by
+// "function", "operator" and "cast".
+func (c *Comparison) Claims(ctx context.Context) (shares map[string]*Share, different []*Difference, err error) {
+	shares = map[string]*Share{"function": {}, "operator": {}, "cast": {}}
+	for _, s := range c.catalogue {
+		share := shares[s.class]
+		if share.All++; s.example == nil {
+			continue
 		}
-	}
-	for _, s := range c.signatures.aggregates {
-		all++
-		d, no, err := c.claim(ctx, s)
+		share.Tried++
+		d, refused, err := c.compare(ctx, statement{"select ", "", s.example})
 		if err != nil {
-			return 0, nil, nil, err
+			return nil, nil, err
 		}
-		if no {
-			refused = append(refused, s.name)
+		if refused {
+			share.Refused = append(share.Refused, s.name)
 		}
 		if d != nil {
 			different = append(different, d)
 		}
 	}
-	return all, refused, different, nil
-}
-
-func (c *Comparison) claim(ctx context.Context, s signature) (d *Difference, refused bool, err error) {
-	e := &expression{oid: s.result, parts: s.parts}
-	for _, oid := range s.args {
-		k := c.kinds[slices.IndexFunc(c.kinds, func(k kind) bool { return k.oid == oid })]
-		e.args = append(e.args, leaf(oid, quote(k.values[0])+"::"+k.name))
-	}
-	return c.Ask(ctx, "select "+e.String())
+	return shares, different, nil
 }

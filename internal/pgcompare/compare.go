@@ -11,7 +11,7 @@ import (
 type Comparison struct {
 	Quorate, Postgres *pgconn.PgConn
 
-	kinds      []kind
+	catalogue  []signature
 	signatures *signatures
 }
 
@@ -28,26 +28,8 @@ func (d *Difference) String() string {
 // Prepare creates the tables in two empty databases.
 func Prepare(ctx context.Context, quorate, postgres *pgconn.PgConn) (*Comparison, error) {
 	c := &Comparison{Quorate: quorate, Postgres: postgres}
-	for _, k := range kinds {
-		a, err := Ask(ctx, quorate, "create table k_"+k.column()+" (c "+k.name+")")
-		if err != nil {
-			return nil, err
-		}
-		if a.Code != "" {
-			continue // a type that Quorate does not have
-		}
-		var can []string
-		for _, v := range k.values {
-			if a, err := Ask(ctx, quorate, "insert into k_"+k.column()+" values ("+quote(v)+")"); err != nil {
-				return nil, err
-			} else if a.Code == "" {
-				can = append(can, v)
-			}
-		}
-		k.values = can
-		c.kinds = append(c.kinds, k)
-	}
-	for _, sql := range append(schema(c.kinds), "set statement_timeout = '5s'") {
+
+	for _, sql := range append(schema(), "set statement_timeout = '5s'") {
 		for _, conn := range []*pgconn.PgConn{quorate, postgres} {
 			if a, err := Ask(ctx, conn, sql); err != nil {
 				return nil, err
@@ -57,14 +39,16 @@ func Prepare(ctx context.Context, quorate, postgres *pgconn.PgConn) (*Comparison
 		}
 	}
 	var err error
-	c.signatures, err = readSignatures(ctx, quorate, c.kinds)
+	if c.catalogue, err = readCatalogue(ctx, postgres); err == nil {
+		c.signatures, err = supported(ctx, quorate, c.catalogue)
+	}
 	return c, err
 }
 
 // Ask sends a statement to both. It returns nil if they agree, or if Quorate refuses the statement.
 func (c *Comparison) Ask(ctx context.Context, sql string, parameters ...string) (d *Difference, refused bool, err error) {
 	ours, err := Ask(ctx, c.Quorate, sql, parameters...)
-	if err != nil || ours.Refused() {
+	if err != nil || ours.Refused() || ours.Code == overLimit {
 		return nil, err == nil, err
 	}
 	theirs, err := Ask(ctx, c.Postgres, sql, parameters...)
@@ -77,7 +61,7 @@ func (c *Comparison) Ask(ctx context.Context, sql string, parameters ...string) 
 // Random compares n statements of a seed. It returns the first difference, with the smallest expression that has one, and how
 // many statements were refused.
 func (c *Comparison) Random(ctx context.Context, seed uint64, n int) (d *Difference, refused int, err error) {
-	g := newGenerator(seed, c.kinds, c.signatures)
+	g := newGenerator(seed, c.signatures)
 	for range n {
 		s := g.statement()
 		d, no, err := c.compare(ctx, s)

@@ -18,7 +18,7 @@ func (c *Comparison) excused(ctx context.Context, d *Difference, s statement) (b
 		strings.Contains(d.Postgres.Message, "equality operator for type json"), strings.HasSuffix(d.Postgres.Message, "(uuid) does not exist"),
 		isDataError(d.Quorate) && d.Postgres.Code != "" && !isDataError(d.Postgres),
 		isDataError(d.Postgres) && d.Quorate.Code != "" && !isDataError(d.Quorate),
-		d.Postgres.Code == "22003" && d.Quorate.Code == "":
+		(d.Postgres.Message == "integer out of range" || d.Postgres.Message == "smallint out of range") && d.Quorate.Code == "":
 		return true, nil
 	}
 	if !isDataError(d.Postgres) && !isDataError(d.Quorate) {

@@ -1,6 +1,9 @@
 package pgcompare
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // expression is an SQL expression as a tree: its text is parts[0], the first argument, parts[1] and so on.
 type expression struct {
@@ -54,11 +57,8 @@ func (e *expression) smaller(fails func(*expression) bool) *expression {
 			return nil
 		}
 		changes := e.args
-		for i := range kinds {
-			if k := &kinds[i]; k.oid == e.oid {
-				changes = append(changes[:len(changes):len(changes)], leaf(k.oid, quote(k.values[0])+"::"+k.name))
-				break
-			}
+		if k := kindOf(e.oid); k != nil {
+			changes = append(slices.Clip(changes), k.ordinary())
 		}
 		for _, c := range changes {
 			if whole := in(c); c.oid == e.oid && fails(whole) {

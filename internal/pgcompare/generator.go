@@ -8,7 +8,7 @@ import (
 // generator makes random statements about the table v.
 type generator struct {
 	*rand.Rand
-	kinds      []kind
+
 	signatures *signatures
 }
 
@@ -20,15 +20,15 @@ type statement struct {
 
 func (s statement) String() string { return s.before + s.expression.String() + s.after }
 
-func newGenerator(seed uint64, known []kind, s *signatures) *generator {
-	return &generator{rand.New(rand.NewPCG(seed, 0)), known, s}
+func newGenerator(seed uint64, s *signatures) *generator {
+	return &generator{rand.New(rand.NewPCG(seed, 0)), s}
 }
 
 func pick[T any](g *generator, list []T) T { return list[g.IntN(len(list))] }
 
 func (g *generator) statement() statement {
 	depth := 1 + g.IntN(3)
-	k := pick(g, g.kinds)
+	k := pick(g, kinds)
 	switch g.IntN(12) {
 	case 0:
 		return statement{"select id from v where ", " order by id", g.expression(16, depth)}
@@ -43,7 +43,7 @@ func (g *generator) statement() statement {
 	case 4:
 		return statement{"select distinct ", " as d from v order by 1", g.expression(k.oid, depth)}
 	case 5:
-		return statement{"select " + k.column() + " from v union select ", " from v order by 1", g.expression(pick(g, g.kinds).oid, depth)}
+		return statement{"select " + k.column() + " from v union select ", " from v order by 1", g.expression(pick(g, kinds).oid, depth)}
 	case 6:
 		return statement{"select ", " from v order by id", g.expression(k.oid, depth)}
 	}
@@ -71,7 +71,7 @@ func (g *generator) expression(oid uint32, depth int) *expression {
 		if oid != 16 {
 			break
 		}
-		other := pick(g, g.kinds).oid
+		other := pick(g, kinds).oid
 		switch g.IntN(5) {
 		case 0:
 			return node([]string{"(", " between ", " and ", ")"}, sub(other), sub(other), sub(other))
@@ -93,7 +93,7 @@ func (g *generator) call(s signature, depth int) *expression {
 	e := &expression{oid: s.result, parts: s.parts}
 	for _, oid := range s.args {
 		if g.IntN(20) == 0 {
-			oid = pick(g, g.kinds).oid
+			oid = pick(g, kinds).oid
 		}
 		e.args = append(e.args, g.expression(oid, depth))
 	}
@@ -103,7 +103,7 @@ func (g *generator) call(s signature, depth int) *expression {
 // leaf returns a column or a literal.
 func (g *generator) leaf(oid uint32) *expression {
 	var of []kind
-	for _, k := range g.kinds {
+	for _, k := range kinds {
 		if k.oid == oid {
 			of = append(of, k)
 		}
@@ -115,7 +115,7 @@ func (g *generator) leaf(oid uint32) *expression {
 	case 1, 2:
 		return leaf(oid, quote(v)+"::"+k.name)
 	case 3:
-		if oid == 23 || oid == 1700 {
+		if oid == 23 || oid == 1700 && v[0] <= '9' {
 			return leaf(oid, "("+v+")")
 		}
 		return leaf(oid, "null::"+k.name)

@@ -2,6 +2,7 @@ package pgcompare
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -19,7 +20,7 @@ var kinds = []kind{
 	{"bigint", 20, []string{"5", "0", "1", "-1", "123456789012", "9223372036854775807", "-9223372036854775808"}},
 	{"real", 700, []string{"1.5", "0", "-2.25", "0.1", "1e10", "3.4028235e38", "1e-45"}},
 	{"double precision", 701, []string{"2.5", "0", "-1", "0.1", "1e15", "1e300", "-1e-300", "123456.789"}},
-	{"numeric", 1700, []string{"1.50", "0", "1", "-2.5", "100", "0.001", "99999999999999999999.99", "1e-20"}},
+	{"numeric", 1700, []string{"1.50", "0", "1", "-2.5", "100", "0.001", "99999999999999999999.99", "1e-20", "NaN"}},
 	{"numeric(10,2)", 1700, []string{"12.34", "0", "-0.05", "99999999.99"}},
 	{"text", 25, []string{"abc", "", "Hello World", "a%b_c", " x ", "42", "äöü€", "O'Brien", "2024-02-29"}},
 	{"varchar(12)", 1043, []string{"abc", "", "Zeta", "ab  ", "12.5"}},
@@ -37,7 +38,25 @@ var kinds = []kind{
 	{"text[]", 1009, []string{"{a,b,c}", "{}", `{"x y",NULL,"\"q\""}`}},
 	{"inet", 869, []string{"192.168.1.5/24", "10.0.0.1", "::1"}},
 	{"cidr", 650, []string{"192.168.1.0/24", "10.0.0.0/8"}},
+	{"macaddr", 829, []string{"08:00:2b:01:02:03", "ff:ff:ff:ff:ff:ff"}},
+	{"macaddr8", 774, []string{"08:00:2b:ff:fe:01:02:03", "01:02:03:04:05:06:07:08"}},
+	{"bit(4)", 1560, []string{"1010", "0000", "0111"}},
+	{"varbit", 1562, []string{"101", "", "0000111100001"}},
+	{"timetz", 1266, []string{"12:30:00+02", "10:30:00+00", "23:59:59.999999-08:30"}},
+	{"name", 19, []string{"utf8", "", "Abc"}},
+	{"oid", 26, []string{"7", "0", "4294967295"}},
+	{"numeric[]", 1231, []string{"{1.50,2}", "{}", "{10,NULL,9.0}"}},
 }
+
+// kindOf returns the first kind of a type, or nil.
+func kindOf(oid uint32) *kind {
+	if i := slices.IndexFunc(kinds, func(k kind) bool { return k.oid == oid }); i >= 0 {
+		return &kinds[i]
+	}
+	return nil
+}
+
+func (k *kind) ordinary() *expression { return leaf(k.oid, quote(k.values[0])+"::"+k.name) }
 
 // quote returns a string literal.
 func quote(s string) string { return "'" + strings.ReplaceAll(s, "'", "''") + "'" }
@@ -53,7 +72,7 @@ func (k *kind) column() string {
 }
 
 // schema returns the statements that create the table v: a column for each kind, and NULL after its last value.
-func schema(kinds []kind) []string {
+func schema() []string {
 	columns, rows := "id integer primary key", []string{}
 	for i := range kinds {
 		columns += ", " + kinds[i].column() + " " + kinds[i].name

@@ -168,6 +168,7 @@ func (p *parser) choice() *node {
 	if len(all.subs) == 1 {
 		return all.subs[0]
 	}
+	slices.SortStableFunc(all.subs, func(a, b *node) int { return len(b.subs) - len(a.subs) })
 	return all
 }
 
@@ -215,8 +216,18 @@ func (p *parser) quantified(x *node) *node {
 	}
 	if fixed {
 		r.prefers = x.prefers
+	} else if r.min == 1 && r.max == 1 {
+		x.prefer(r.prefers)
 	}
 	return r
+}
+
+// prefer changes the preference of a node and its parts.
+func (x *node) prefer(length preference) {
+	x.prefers = length
+	for _, sub := range x.subs {
+		sub.prefer(length)
+	}
 }
 
 func (p *parser) atom() *node {

@@ -87,7 +87,7 @@ func Cast(v value.Value, from, to Type, e *Encoding, explicit bool) (value.Value
 		return out, err
 	}
 	if IsString(from.OID) {
-		if IsString(to.OID) {
+		if IsString(to.OID) && (to.OID != Char || e.released()) {
 			return parseString(to, castText(nil, from, v), explicit)
 		}
 		return castFromString(v, from, to, e)
@@ -143,10 +143,8 @@ func castSameBits(i int64, to uint32) (value.Value, error) {
 		return value.Int(int64(int32(i))), nil
 	case i != int64(int8(i)):
 		return value.Value{}, errOverflow(Char)
-	case i < 0:
-		return value.Value{}, errcode.Newf(errcode.FeatureNotSupported, `a negative number as "char" is not supported`)
 	}
-	return ParseBinary(Of(Char), []byte{byte(i)})
+	return parseChar([]byte{byte(i)}), nil
 }
 
 func errCast(from, to Type) error {
@@ -185,10 +183,7 @@ func castText(dst []byte, from Type, v value.Value) []byte {
 func castFromString(v value.Value, from, to Type, e *Encoding) (value.Value, error) {
 	text := castText(nil, from, v)
 	if from.OID == Char && to.OID == Int4 {
-		if len(text) == 0 {
-			return value.Int(0), nil
-		}
-		return value.Int(int64(int8(text[0]))), nil
+		return value.Int(int64(int8(charByte(text)))), nil
 	}
 	return ParseText(to, text, e)
 }

@@ -55,6 +55,9 @@ func ParseText(t Type, b []byte, e *Encoding) (value.Value, error) {
 	case Int4, Int8, Int2:
 		return parseInt(t.OID, b)
 	case Text, Varchar, BPChar, Name, Char, Unknown:
+		if t.OID == Char && !e.released() {
+			return parseChar(b), nil
+		}
 		return parseString(t, b, false)
 	case Bool:
 		return parseBool(b)
@@ -228,10 +231,7 @@ func AppendBinary(dst []byte, t Type, v value.Value) ([]byte, error) {
 	case Text, Varchar, Name, Unknown, JSON, Record, Any, 0:
 		return appendAny(dst, v, &defaultEncoding), nil
 	case Char:
-		if len(v.Bytes()) == 1 {
-			return append(dst, v.Bytes()[0]), nil
-		}
-		return append(dst, 0), nil // "", or a character of several bytes
+		return append(dst, charByte(v.Bytes())), nil
 	case JSONB:
 		return appendAny(append(dst, jsonbVersion), v, &defaultEncoding), nil
 	case Int2, Int4, Int8, OID, Bool, Float4, Float8, Numeric, BPChar, Bytea, Timestamptz, Timestamp, Time, Date, UUID, Interval, RegType, RegClass:

@@ -188,6 +188,16 @@ func networkKey(dst, stored []byte) []byte {
 	return append(append(dst, byte(p.Bits())), address[:]...)
 }
 
+// NetworkBounds returns the first and the last inet in a network.
+func NetworkBounds(stored []byte) (first, last value.Value) {
+	p := networkOf(stored).Masked()
+	address := p.Addr().AsSlice()
+	for i := range address {
+		address[i] |= 0xff >> max(p.Bits()-8*i, 0)
+	}
+	return networkValue(p), networkValue(networkFrom(address, 8*len(address)))
+}
+
 // abbreviateNetwork leaves out the parts after the mask.
 func abbreviateNetwork(p netip.Prefix) string {
 	length := "/" + strconv.Itoa(p.Bits())

@@ -3,6 +3,7 @@ package pgtype
 import (
 	"bytes"
 	"encoding/hex"
+	"fmt"
 	"unicode/utf8"
 
 	"github.com/quorate/quorate/internal/errcode"
@@ -57,6 +58,28 @@ func parseString(t Type, b []byte, explicit bool) (value.Value, error) {
 		}
 	}
 	return value.TextBytes(b), nil
+}
+
+// parseChar reads a "char": the first byte of a text, or one in octal. Bytes that are not ASCII are stored in octal.
+func parseChar(b []byte) value.Value {
+	switch c := charByte(b); {
+	case c == 0:
+		return value.String("")
+	case c >= utf8.RuneSelf:
+		return value.String(fmt.Sprintf(`\%o`, c))
+	default:
+		return value.TextBytes([]byte{c})
+	}
+}
+
+func charByte(b []byte) byte {
+	switch {
+	case len(b) == 0:
+		return 0
+	case len(b) == 4 && b[0] == '\\' && isOctal(b[1]) && isOctal(b[2]) && isOctal(b[3]):
+		return b[1]&7<<6 | b[2]&7<<3 | b[3]&7
+	}
+	return b[0]
 }
 
 // truncateBytes returns at most n bytes, without a partial character at the end.
