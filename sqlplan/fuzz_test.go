@@ -11,12 +11,21 @@ import (
 	"unicode/utf8"
 
 	"github.com/quorate/quorate/internal/errcode"
-	"github.com/quorate/quorate/sqlplan/pgtype"
+	"github.com/quorate/quorate/internal/feature"
 )
 
 // addSeeds adds the inputs in testdata to the corpus.
 func addSeeds(f *testing.F) {
-	paths, err := filepath.Glob("testdata/*.txt")
+	for _, script := range scripts(f, "testdata/*.txt") {
+		for line := range strings.SplitSeq(script, "\n") {
+			f.Add(line)
+		}
+	}
+}
+
+// scripts returns the inputs of each transcript that matches a pattern.
+func scripts(f testing.TB, pattern string) (list []string) {
+	paths, err := filepath.Glob(pattern)
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -25,15 +34,52 @@ func addSeeds(f *testing.F) {
 		if err != nil {
 			f.Fatal(err)
 		}
+		var lines []string
 		input := false
-		for _, line := range strings.Split(string(text), "\n") {
+		for line := range strings.SplitSeq(string(text), "\n") {
 			switch {
 			case line == "----" || line == "":
 				input = false
 			case input:
-				f.Add(line)
+				lines = append(lines, line)
 			case !strings.HasPrefix(line, "#"):
 				input = true
+			}
+		}
+		list = append(list, strings.Join(lines, "\n"))
+	}
+	return list
+}
+
+// FuzzScript checks that planning never panics on a schema that the lines before have defined. It also plans each line without one of
+// its tokens, and up to that token. The transcripts of the server are its corpus, so it knows all syntax that they test.
+func FuzzScript(f *testing.F) {
+	for _, pattern := range []string{"testdata/*.txt", "../sqlfsm/testdata/*/*.txt", "../node/testdata/*/*.txt"} {
+		for i, script := range scripts(f, pattern) {
+			f.Add(script, uint(i))
+		}
+	}
+	f.Fuzz(planScript)
+}
+
+func planScript(t *testing.T, script string, omitted uint) {
+	schema := emptySchema()
+	schema.Level = feature.Newest
+	for line := range strings.SplitSeq(script, "\n") {
+		var tokens []token
+		l := lexer{src: line}
+		for token, err := l.next(); err == nil && token.kind != tokEnd; token, err = l.next() {
+			tokens = append(tokens, token)
+		}
+		if tokens == nil {
+			continue
+		}
+		token := tokens[omitted%uint(len(tokens))]
+		for _, sql := range []string{line[:token.pos], line[:token.pos] + line[token.end:], line} {
+			if plan, err := schema.Plan(sql, Options{}); err != nil {
+				checkError(t, sql, err)
+			} else if sql == line && plan.Schema {
+				schema = schema.After(plan)
 			}
 		}
 	}
@@ -123,28 +169,40 @@ func checkError(t *testing.T, sql string, err error) {
 func FuzzPlan(f *testing.F) {
 	addSeeds(f)
 	e := newEngine(f)
-	schema := fuzzSchema(f, e)
+	released := fuzzSchema(f, e)
+	newest := released.Clone()
+	newest.Level = feature.Newest
 	f.Fuzz(func(t *testing.T, sql string) {
-		plan, err := schema.Plan(sql, Options{})
-		if err != nil {
-			checkError(t, sql, err)
-			return
-		}
-		again, err := schema.Plan(plan.Source, Options{})
-		if err != nil {
-			t.Fatalf("the source %q of %q is not a statement: %v", plan.Source, sql, err)
-		}
-		if plan.SQL != again.SQL || !reflect.DeepEqual(plan.Columns, again.Columns) || !reflect.DeepEqual(plan.Params, again.Params) {
-			t.Fatalf("the second plan differs:\n%s\n%s", plan.SQL, again.SQL)
-		}
-		if plan.Parts != nil {
-			return // a part may need what an earlier one creates
-		}
-		if plan.Kind == Read && !plan.Catalog || plan.Kind == Write && !plan.Schema && plan.Tag != "ALTER TABLE" {
-			checkPrepare(t, e, plan)
+		checkPlan(t, e, released, sql)
+		checkPlan(t, e, newest, sql)
+	})
+}
+
+func checkPlan(t *testing.T, e *engine, schema *Schema, sql string) {
+	plan, err := schema.Plan(sql, Options{})
+	if err != nil {
+		checkError(t, sql, err)
+		return
+	}
+	again, err := schema.Plan(plan.Source, Options{})
+	if err != nil {
+		t.Fatalf("the source %q of %q is not a statement: %v", plan.Source, sql, err)
+	}
+	if plan.SQL != again.SQL || !reflect.DeepEqual(plan.Columns, again.Columns) || !reflect.DeepEqual(plan.Params, again.Params) {
+		t.Fatalf("the second plan differs:\n%s\n%s", plan.SQL, again.SQL)
+	}
+	if plan.Parts != nil {
+		return // a part may need what an earlier one creates
+	}
+	if plan.Kind == Read && !plan.Catalog || plan.Kind == Write && !plan.Schema && plan.Tag != "ALTER TABLE" {
+		if plan.SQL != "" && plan.Explain == nil {
+			checkPrepare(t, e, plan, 0)
 			checkLocks(t, e, plan)
 		}
-	})
+		for i, step := range slices.Concat(plan.Steps, plan.Reordered) {
+			checkPrepare(t, e, &Plan{Source: sql, SQL: step.SQL, Params: plan.Params, Session: plan.Session}, len(plan.Picks)+i)
+		}
+	}
 }
 
 // checkLocks checks that SQLite accepts the queries of Plan.Locking and Plan.Picks, and PickedSQL.
@@ -158,8 +216,7 @@ func checkLocks(t *testing.T, e *engine, plan *Plan) {
 	if plan.PickedSQL != "" {
 		picked := *plan
 		picked.SQL = plan.PickedSQL
-		picked.Params = append(slices.Clone(plan.Params), make([]pgtype.Type, len(plan.Picks))...)
-		checkPrepare(t, e, &picked)
+		checkPrepare(t, e, &picked, len(plan.Picks))
 	}
 }
 
@@ -175,19 +232,20 @@ func checkLocking(t *testing.T, e *engine, plan *Plan, l *Locking, columns []Res
 			query.Columns = append(query.Columns, make([]ResultColumn, table.Key)...)
 		}
 	}
-	checkPrepare(t, e, &query)
+	checkPrepare(t, e, &query, len(plan.Picks))
 	if l.Bounds != "" {
 		query.SQL, query.Columns = l.Bounds, make([]ResultColumn, 2)
-		checkPrepare(t, e, &query)
+		checkPrepare(t, e, &query, len(plan.Picks))
 	}
 }
 
 // checkPrepare checks that SQLite accepts a plan's SQL. It ignores errors of SQLite's limits.
-func checkPrepare(t *testing.T, e *engine, plan *Plan) {
+// The SQL can have arguments for so many results of picks and steps.
+func checkPrepare(t *testing.T, e *engine, plan *Plan, results int) {
 	s, tail, err := e.db.Prepare(plan.SQL, false)
 	if err != nil {
 		for _, known := range []string{"too many", "too large", "too deep", "parser stack overflow", "ON CONFLICT clause does not match",
-			"frame s", "circular reference", "cannot modify", "recursive"} {
+			"cannot modify", "recursive"} {
 			if strings.Contains(err.Error(), known) {
 				return
 			}
@@ -201,7 +259,7 @@ func checkPrepare(t *testing.T, e *engine, plan *Plan) {
 	if plan.Columns != nil && s.Columns() != max(len(plan.Columns), 1) {
 		t.Fatalf("%d columns, not %d: %s", s.Columns(), len(plan.Columns), plan.SQL)
 	}
-	if want := len(plan.Params) + len(plan.Session); s.Parameters() > want {
+	if want := len(plan.Params) + len(plan.Session) + results; s.Parameters() > want {
 		t.Fatalf("%d parameters, not %d: %s", s.Parameters(), want, plan.SQL)
 	}
 }

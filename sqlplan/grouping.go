@@ -29,6 +29,8 @@ func (r *resolver) groupAndExpand(q *query, sc *scope) {
 	}
 	if sets != nil && r.err == nil {
 		r.expandSetsLast(q, sets)
+	} else if c.on != nil && sc.core.windowed && r.err == nil {
+		r.distinctLast(q)
 	}
 }
 
@@ -75,6 +77,11 @@ func findCall(e expr, matches func(*call) bool) *call {
 	return nil
 }
 
+// needsOwnQuery reports whether a resolved expression has a call that would mean something else in a subquery.
+func needsOwnQuery(e expr) bool {
+	return findCall(e, func(x *call) bool { return x.agg || x.over != nil }) != nil
+}
+
 func isAggregate(x *call) bool { return x.agg }
 
 // checkGrouping enforces PostgreSQL's rule for grouped queries (PostgreSQL manual, SELECT, GROUP BY). Outside of
@@ -84,7 +91,8 @@ func (r *resolver) checkGrouping(q *query, sc *scope) {
 	c := q.core
 	g := groups{r: r, sc: sc, seen: map[string]bool{}, sets: setsOf(c)}
 	for _, e := range c.group {
-		g.seen[sqlOf(e)] = true
+		key := sqlOf(e)
+		g.seen[key], g.longest = true, max(g.longest, len(key))
 		if x := findCall(e, isAggregate); x != nil {
 			r.fail(x.pos, errcode.GroupingError, "aggregate functions are not allowed in GROUP BY")
 		}
@@ -111,18 +119,20 @@ func (r *resolver) checkGrouping(q *query, sc *scope) {
 }
 
 type groups struct {
-	sets *groupingSets
-	keys []expr // where grouped expressions are used outside of aggregates
-	r    *resolver
-	sc   *scope
-	seen map[string]bool // the grouped expressions, as SQL
+	longest int // of seen
+	sets    *groupingSets
+	keys    []expr // where grouped expressions are used outside of aggregates
+	r       *resolver
+	sc      *scope
+	seen    map[string]bool // the grouped expressions, as SQL
 }
 
 func (g *groups) check(e expr) {
 	if _, isConstant := e.(*constant); isConstant || e == nil || g.r.err != nil {
 		return
 	}
-	if len(g.seen) > 0 && g.seen[sqlOf(e)] {
+	p := printer{most: g.longest + 1}
+	if p.expr(e); g.seen[string(p.buf)] {
 		g.keys = append(g.keys, e)
 		return
 	}

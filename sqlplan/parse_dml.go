@@ -21,12 +21,24 @@ func (p *parser) insert(w *with) *insertStatement {
 		s.source = nil
 	} else {
 		s.source = p.query()
+		if p.err == nil && s.source.isValues() && len(s.source.values.rows) == 1 && slices.ContainsFunc(s.source.values.rows[0], callsSet) {
+			s.source = selectOf(s.source)
+		}
 	}
 	if p.accept2("on", "conflict") {
 		s.conflict = p.onConflict()
 	}
 	s.returning = p.returning()
 	return s
+}
+
+// callsSet reports whether an expression that is not resolved calls generate_series() or unnest().
+func callsSet(e expr) bool {
+	if x, ok := e.(*cast); ok {
+		return callsSet(x.x)
+	}
+	x, ok := e.(*call)
+	return ok && (x.name == "generate_series" || x.name == "unnest") || slices.ContainsFunc(children(e), callsSet)
 }
 
 // insertedColumns reads [(column, …)] [OVERRIDING … VALUE].
@@ -151,24 +163,19 @@ func (p *parser) assignment() []assignment {
 		return []assignment{{columns: columns, sub: q}}
 	}
 	p.expectOp("(")
-	var list []assignment
-	for i := 0; p.err == nil; i++ {
-		x := p.valueOrDefault()
-		if i < len(columns) {
-			a := assignment{columns: columns[i : i+1], x: x}
-			if parts != nil {
-				a.part = parts[i]
-			}
-			list = append(list, a)
-		}
-		if !p.acceptOp(",") {
-			if i+1 != len(columns) && p.err == nil {
-				p.stop(p.fail(pos, errcode.SyntaxError, "number of columns does not match number of values"))
-			}
-			break
-		}
-	}
+	values := commaList(p, p.valueOrDefault)
 	p.expectOp(")")
+	if parts == nil && slices.ContainsFunc(values, func(e expr) bool { _, ok := e.(*star); return ok }) {
+		return []assignment{{columns: columns, sub: &query{pos: pos, core: selection(values, nil, nil).core}}}
+	}
+	if len(values) != len(columns) {
+		p.stop(p.fail(pos, errcode.SyntaxError, "number of columns does not match number of values"))
+		return nil
+	}
+	list := assignmentsOf(columns, values)
+	for i := range parts {
+		list[i].part = parts[i]
+	}
 	return list
 }
 

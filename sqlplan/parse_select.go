@@ -1,6 +1,7 @@
 package sqlplan
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -41,22 +42,14 @@ func (p *parser) parenthesisedQuery() bool {
 // queryAfterParenthesis distinguishes ((SELECT 1) UNION SELECT 2), a query, from ((SELECT 1) + 2) by what follows the
 // inner parenthesis.
 func (p *parser) queryAfterParenthesis() bool {
-	l := lexer{src: p.src, at: p.peek().end}
-	for depth := 1; depth > 0; {
-		t, err := l.next()
-		if err != nil || t.kind == tokEnd {
-			return true // the parser will report the error
-		}
-		switch {
-		case t.isOp("("):
-			depth++
-		case t.isOp(")"):
-			depth--
-		}
+	opening := p.tok
+	if p.peek().isOp("(") {
+		opening = p.peek()
 	}
+	l := lexer{src: p.src, at: p.afterParenthesis(opening)}
 	t, err := l.next()
 	if err != nil {
-		return true
+		return true // the parser will report the error
 	}
 	switch t.text {
 	case ")":
@@ -65,6 +58,28 @@ func (p *parser) queryAfterParenthesis() bool {
 		return t.kind == tokWord
 	}
 	return t.kind == tokEnd
+}
+
+// afterParenthesis returns the position after the parenthesis that closes an opening one, or the end of the text. It remembers those
+// of the parentheses inside, so that nested queries are not read again for each level.
+func (p *parser) afterParenthesis(opening token) int {
+	if p.closings == nil {
+		p.closings = map[int]int{}
+	}
+	l := lexer{src: p.src, at: opening.end}
+	for open := []int{opening.pos}; p.closings[opening.pos] == 0; {
+		switch t, err := l.next(); {
+		case err != nil || t.kind == tokEnd || len(open) > 4*maxDepth:
+			for _, pos := range open {
+				p.closings[pos] = len(p.src)
+			}
+		case t.isOp("("):
+			open = append(open, t.pos)
+		case t.isOp(")"):
+			p.closings[open[len(open)-1]], open = t.end, open[:len(open)-1]
+		}
+	}
+	return p.closings[opening.pos]
 }
 
 // query reads [WITH …] select [set operations] [ORDER BY …] [LIMIT …]
@@ -98,11 +113,18 @@ func (p *parser) queryAfterWith(w *with) *query {
 	if !p.is("order") && !p.is("limit") && !p.is("offset") && !p.is("fetch") && !p.is("for") {
 		return q
 	}
-	if q.order != nil || q.limit != nil || q.offset != nil {
-		q = wrapQuery(q) // (SELECT … LIMIT 3) ORDER BY …
+	var tail query
+	p.queryTail(&tail)
+	// As in PostgreSQL, the clauses belong to a query in parentheses. It would refuse one that is there twice.
+	if q.order != nil && tail.order != nil || q.limit != nil && tail.limit != nil || q.offset != nil && tail.offset != nil ||
+		q.values != nil && slices.ContainsFunc(tail.order, func(o orderItem) bool { _, n := ordinal(o.x); return !n && !isColumn(o.x) }) {
+		q = wrapQuery(q)
 	}
-	q.pos = pos
-	p.queryTail(q)
+	q.pos, q.order, q.locking = pos, append(q.order, tail.order...), append(q.locking, tail.locking...)
+	q.limit, q.offset, q.ties = cmp.Or(q.limit, tail.limit), cmp.Or(q.offset, tail.offset), q.ties || tail.ties
+	if q.ties && slices.ContainsFunc(q.locking, func(c lockingClause) bool { return c.wait == SkipLocked }) {
+		p.stop(errcode.Newf(errcode.SyntaxError, "SKIP LOCKED and WITH TIES options cannot be used together"))
+	}
 	return q
 }
 

@@ -9,9 +9,13 @@ import (
 
 // printer writes a resolved tree as SQLite's SQL.
 type printer struct {
-	buf  []byte
-	args int  // number of the user's parameters; session values follow them
-	bare bool // write columns without their tables, as in index expressions and CHECK
+	// For size.go:
+	most     int // bytes; 0: maxSQLBytes
+	measured map[expr]int
+	skipped  int
+	buf      []byte
+	args     int  // number of the user's parameters; session values follow them
+	bare     bool // write columns without their tables, as in index expressions and CHECK
 
 	sessions []SessionValue
 	picks    *[]*query     // if set, arguments stand for the results of locking queries, which are collected here
@@ -120,6 +124,9 @@ func (p *printer) operand(e expr) {
 }
 
 func (p *printer) expr(e expr) {
+	if p.skips(e) {
+		return
+	}
 	if other := p.replaced[e]; other != nil {
 		p.operand(other)
 		return

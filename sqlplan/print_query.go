@@ -2,6 +2,7 @@ package sqlplan
 
 import (
 	"maps"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -39,6 +40,14 @@ func (p *printer) query(q *query, aliases bool) {
 		}
 		p.w(" ")
 		p.setOperand(q.set.right, false, false)
+	case aliases && slices.ContainsFunc(q.values.rows[0], isColumn): // SQLite would name the result after it
+		first := &query{core: selectOf(q).core, cols: q.cols}
+		p.w("SELECT * FROM (")
+		if p.core(first, true); len(q.values.rows) > 1 {
+			p.w(" UNION ALL VALUES ")
+			p.rows(q.values.rows[1:])
+		}
+		p.w(")")
 	case q.order != nil || q.limit != nil || q.offset != nil:
 		p.w("SELECT * FROM (VALUES ") // SQLite does not support these after VALUES
 		p.rows(q.values.rows)
@@ -52,6 +61,14 @@ func (p *printer) query(q *query, aliases bool) {
 		p.orderItems(p.storedOrder(q))
 	}
 	p.limits(q)
+}
+
+func isColumn(e expr) bool {
+	if x, ok := e.(*inlinedArgument); ok {
+		return isColumn(x.x)
+	}
+	_, ok := e.(*columnRef)
+	return ok
 }
 
 func (p *printer) limits(q *query) {

@@ -1,7 +1,6 @@
 package sqlplan
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/quorate/quorate/internal/errcode"
@@ -75,6 +74,10 @@ func (r *resolver) listOf(array expr) expr {
 // quantified resolves x op ANY (…) and x op ALL (…), as a query over the elements of an array or the rows of a query.
 func (r *resolver) quantified(x *quantified, sc *scope) expr {
 	left := r.tuple(x.x, sc)
+	aggregated := r.err == nil && needsOwnQuery(left)
+	if _, isRow := left.(*row); aggregated && !isRow && x.sub != nil {
+		x.sub, x.array = nil, &arrayQuery{node: node{pos: x.pos}, sub: x.sub}
+	}
 	if x.array != nil {
 		left = r.packed(left)
 	}
@@ -86,8 +89,10 @@ func (r *resolver) quantified(x *quantified, sc *scope) expr {
 			return e
 		}
 	}
-	r.ranges++
-	x.emit = fmt.Sprintf("any %d", r.ranges)
+	if aggregated {
+		r.unsupported(x.pos, "an aggregate before this ANY or ALL").WithHint("Compute it in a subquery in FROM.")
+	}
+	x.emit = r.ownName("any")
 	var element expr
 	if x.sub != nil {
 		cols := r.query(x.sub, sc)

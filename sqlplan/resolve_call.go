@@ -359,12 +359,8 @@ func argument(f *pgfunc.Function, i int) uint32 {
 
 // applyFunction converts the arguments and returns the call.
 func (r *resolver) applyFunction(x *call, f *pgfunc.Function, sc *scope) expr {
-	if f.Window && len(x.args) == 3 { // the value and the default of lag() and lead()
-		pair := []expr{x.args[0], x.args[2]}
-		if _, ok := commonType(typesOf(pair)); ok {
-			r.unify(pair, x.name)
-			x.args[0], x.args[2] = pair[0], pair[1]
-		}
+	if f.Window {
+		f = r.windowArguments(x, f)
 	}
 	result := pgtype.Of(f.Result)
 	element, _ := polymorphic(x, f)
@@ -437,6 +433,9 @@ func (r *resolver) applyFunction(x *call, f *pgfunc.Function, sc *scope) expr {
 		x.args = append(x.args, r.notifier(x.pos))
 	}
 	r.volatile = r.volatile || f.Volatile
+	if f.Volatile && (strings.Contains(f.Name, "random") || f.Result == pgtype.UUID) {
+		r.randoms++
+	}
 	if f.Volatile && strings.HasPrefix(r.stored, "an index") {
 		r.fail(x.pos, errcode.InvalidTableDefinition, "functions in index expression must be marked IMMUTABLE")
 	}

@@ -1,6 +1,8 @@
 package sqlplan
 
 import (
+	"slices"
+
 	"github.com/quorate/quorate/internal/errcode"
 	"github.com/quorate/quorate/sqlplan/pgtype"
 )
@@ -128,6 +130,9 @@ func (item *rangeItem) isDuplicate(c *rangeColumn) bool {
 }
 
 func (r *resolver) noColumn(x *columnRef, sc *scope) {
+	if slices.Contains([]string{"xmin", "xmax", "cmin", "cmax"}, x.column) && sc != nil && slices.ContainsFunc(sc.items, (*rangeItem).hasRowids) {
+		r.unsupported(x.pos, "the system column %s", x.column).WithHint("Only the RETURNING of an INSERT has xmax. Keep the version of a row in a column.")
+	}
 	if x.table == "" {
 		r.fail(x.pos, errcode.UndefinedColumn, "column \"%s\" does not exist", x.column)
 		return

@@ -148,6 +148,10 @@ func (r *resolver) insert(s *insertStatement) []outColumn {
 	}
 	r.missingKey(s, item, columns)
 	columns = r.fillDefaults(s, item, columns)
+	if s.source == nil && s.conflict != nil { // SQLite has no ON CONFLICT after DEFAULT VALUES
+		s.source = &query{values: &values{rows: [][]expr{{&defaultValue{node{pos: s.target.pos}}}}}}
+		columns = r.defaultRows(s.source.values.rows, item)
+	}
 	s.columns = s.columns[:0]
 	for _, c := range columns {
 		s.columns = append(s.columns, nameAt{name: item.columns[c].emit})
@@ -377,6 +381,7 @@ func (r *resolver) conflict(c *onConflict, item *rangeItem) {
 	})
 	if c.where != nil {
 		c.where = r.boolean(r.expr(c.where, bare), "WHERE")
+		r.inferPredicate(c, item.relation)
 	}
 	if c.doing != "UPDATE" {
 		return
@@ -389,6 +394,47 @@ func (r *resolver) conflict(c *onConflict, item *rangeItem) {
 	if c.filter != nil {
 		c.filter = r.boolean(r.expr(c.filter, sc), "WHERE")
 	}
+}
+
+// inferPredicate replaces the condition of ON CONFLICT by that of a partial index, if it has all of its parts and maybe more. SQLite
+// finds an index only by the same condition.
+func (r *resolver) inferPredicate(c *onConflict, rel *Relation) {
+	and, ok := c.where.(*logical)
+	if r.err != nil || !ok || and.op != "AND" {
+		return
+	}
+	bare := func(write func(*printer)) string {
+		return r.print(func(p *printer) { p.bare, p.stored = true, true; write(p) })
+	}
+	var parts []string
+	for _, e := range and.args {
+		parts = append(parts, bare(func(p *printer) { p.operand(e) }))
+	}
+	best := ""
+	for _, index := range r.schema.Relations {
+		_, predicate, partial := strings.Cut(index.sql, ") WHERE ")
+		if index.Kind != Index || !partial || !sameName(index.Table, rel.Name) || !consistsOf(predicate, parts) && !slices.Contains(parts, "("+predicate+")") {
+			continue
+		}
+		if x := r.schema.Define(rel, index.sql).Index; x.Unique && len(x.Keys)-x.Included == len(c.target) && !slices.ContainsFunc(x.Keys[:len(c.target)], func(k IndexKey) bool {
+			return k.Column != "" && !slices.ContainsFunc(c.target, func(t indexColumn) bool { return sqlOf(t.x) == quoteName(k.Column) })
+		}) {
+			best = max(best, predicate)
+		}
+	}
+	if best != "" {
+		c.where = &rawSQL{node: and.node, sql: best}
+	}
+}
+
+// consistsOf reports whether SQL is a conjunction of some of the parts.
+func consistsOf(sql string, parts []string) bool {
+	for _, part := range parts {
+		if rest, more := strings.CutPrefix(sql, part+" AND "); more || sql == part {
+			return !more || consistsOf(rest, parts)
+		}
+	}
+	return false
 }
 
 // conflictConstraint makes the columns of a named constraint the target of ON CONFLICT.

@@ -11,8 +11,8 @@ import (
 
 func boolType() pgtype.Type { return pgtype.Of(pgtype.Bool) }
 
-// expr resolves an expression in a scope and returns the expression that replaces it.
-func (r *resolver) expr(e expr, sc *scope) expr {
+// unmeasured is expr without the limit for the size.
+func (r *resolver) unmeasured(e expr, sc *scope) expr {
 	if r.err != nil {
 		return e
 	}
@@ -269,7 +269,7 @@ func (r *resolver) inQuery(x *in, sc *scope) expr {
 	for i := range cols {
 		pair := []expr{left[i], &columnRef{node: node{left[i].base().pos, cols[i].typ}}}
 		if want[i] = r.comparable(pair, x.pos, "="); hasKey(want[i], "=") {
-			r.unsupported(x.pos, "IN (SELECT …) of %s", formatType(want[i]))
+			r.unsupported(x.pos, "IN (SELECT …) of %s", formatType(want[i])).WithHint("Use EXISTS, or = ANY (ARRAY(SELECT …)).")
 		}
 		left[i] = pair[0]
 	}

@@ -26,7 +26,11 @@ func (r *resolver) fromItem(f fromItem, sc *scope) fromItem {
 			return r.lateralQuery(x, sc)
 		}
 		var cols []outColumn
+		randoms := r.randoms
 		cols, x.once = r.queryActs(x.sub, sc.parent)
+		if r.randoms > randoms && r.stored == "" && x.sub.offset == nil {
+			x.sub.offset = integer(x.pos, 0) // or SQLite would call the function for each use of a column
+		}
 		return r.addSubquery(x, cols, sc)
 	case *functionRef:
 		return r.functionRef(x, sc)

@@ -182,12 +182,15 @@ func (r *resolver) items(list *[]selectItem, sc *scope) []outColumn {
 			name, _ = figureName(item.x)
 			name = r.schema.Types.columnName(name)
 		}
-		_, isColumn := item.x.(*columnRef)
+		written := item.x
 		item.x = r.expr(item.x, sc)
 		if r.err != nil {
 			return nil
 		}
-		cols = append(cols, r.outColumn(item, name, isColumn))
+		if x, ok := item.x.(*subquery); ok && name == "?column?" && expr(x) == written {
+			name = x.sub.cols[0].name // of *
+		}
+		cols = append(cols, r.outColumn(item, name, isColumn(written)))
 	}
 	used := names{}
 	for i := range cols {
@@ -475,6 +478,9 @@ func (r *resolver) orderSet(q *query) {
 			return
 		}
 		if !r.orderOutput(o, q.cols) {
+			if x, ok := o.x.(*columnRef); ok {
+				r.noColumn(x, nil)
+			}
 			r.fail(o.x.base().pos, errcode.FeatureNotSupported, "invalid UNION/INTERSECT/EXCEPT ORDER BY clause").
 				WithDetail("Only result column names can be used, not expressions or functions.").
 				WithHint("Add the expression/function to every SELECT, or move the UNION into a FROM clause.")

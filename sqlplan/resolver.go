@@ -50,6 +50,8 @@ type resolver struct {
 	affinity bool        // the result of a query is compared by SQLite's rules for values without a type
 	dropped  []*Relation // by this DROP or TRUNCATE
 	stepped  bool        // the statement gets Plan.Steps
+	randoms  int         // counts the calls of functions with random results
+	sizes    sizes
 
 	filling bool // the statement may write to a materialized view
 	// For SQL of the program itself (catalog.go):

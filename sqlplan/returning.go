@@ -76,7 +76,7 @@ func (f *noteFinder) find(e expr) {
 			f.parts = append(f.parts, e)
 		}
 		return
-	case *subquery, *exists, *arrayQuery, *in:
+	case *subquery, *exists, *arrayQuery, *in, *quantified:
 		if f.before(e) {
 			f.parts = append(f.parts, e)
 			return
@@ -90,7 +90,9 @@ func (f *noteFinder) find(e expr) {
 // before reports whether an expression with a subquery must be computed before the change.
 func (f *noteFinder) before(e expr) bool {
 	refs := f.r.references(func(p *printer) { p.expr(e) })
-	reads := false
+	// The new values cannot be had before the change. Without them, a WITH query that may read the target is safe there.
+	reads := f.unchanged != nil && missing(refs.ctes) != nil && refs.columns[f.target] == nil && f.target.hasRowids() &&
+		f.r.schema.Level >= feature.ClockReset && slices.Contains(f.r.reads, f.target.relation)
 	for item, inFrom := range refs.items {
 		reads = reads || slices.Contains(f.others, item) || inFrom && item.relation != nil && (item.relation == f.target.relation || item.relation.Kind == View)
 	}

@@ -151,6 +151,24 @@ func (r *resolver) expandSetsLast(q *query, sets []fromItem) {
 	}
 }
 
+// distinctLast moves a SELECT into a subquery, apart from DISTINCT ON. That becomes a window function, which cannot use others.
+func (r *resolver) distinctLast(q *query) {
+	c, rest := q.core, *q.core
+	rest.items, rest.on = nil, nil
+	inner := &query{core: &rest}
+	for _, e := range q.outputs() {
+		inner.addColumn(e)
+	}
+	outer, columns := r.around(inner)
+	items, on := len(c.items), len(c.items)+len(c.on)
+	*c = selectCore{pos: c.pos, items: outer.core.items[:items], on: columns[items:on], from: outer.core.from}
+	for i := range q.order {
+		if q.order[i].ordinal == 0 {
+			q.order[i].x, on = columns[on], on+1
+		}
+	}
+}
+
 // usesSets reports whether an expression uses a result of set-returning functions.
 func (r *resolver) usesSets(e expr, sets []fromItem) bool {
 	used := r.references(func(p *printer) { p.expr(e) }).columns
@@ -176,6 +194,9 @@ func (r *resolver) compareWithQuery(x *binary, sub *query, sc *scope) expr {
 	x.l = r.tuple(x.l, sc)
 	if r.query(sub, sc); r.err != nil {
 		return x
+	}
+	if needsOwnQuery(x.l) {
+		r.unsupported(x.pos, "comparing a row of aggregates with a subquery").WithHint("Compute them in a subquery in FROM.")
 	}
 	from, columns := r.derived(sub)
 	x.r = r.operandOfQuery(x.l, columns, x.pos)

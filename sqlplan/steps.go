@@ -45,9 +45,6 @@ type stepWriter struct {
 	written []*Relation
 }
 
-// maxStepBytes bounds the SQL of all steps, each of which repeats the WITH queries that it reads.
-const maxStepBytes = 16 << 20
-
 // detachWith takes the WITH from a statement and returns it, if it changes data.
 func detachWith(s statement) *with {
 	var at **with
@@ -97,7 +94,11 @@ func (r *resolver) change(s statement) (cols []outColumn, tag string) {
 	case *deleteStatement:
 		return r.delete(x), "DELETE"
 	}
-	return r.query(s.(*selectStatement).query, nil), "SELECT"
+	x := s.(*selectStatement)
+	if cols = r.query(x.query, nil); slices.ContainsFunc(cols, func(c outColumn) bool { return r.isShownByName(c.typ.OID) }) {
+		x.query = r.showObjects(x.query)
+	}
+	return cols, "SELECT"
 }
 
 // planSteps returns the plan of a resolved statement. print writes all that it reads apart from its WITH, and add adds its steps.
@@ -188,8 +189,8 @@ func (w *stepWriter) addWith(step Step, own *with, print func(*printer)) {
 		p.with(all)
 		print(p)
 	})
-	if w.bytes += len(step.SQL); w.bytes > maxStepBytes {
-		w.r.fail(0, errcode.StatementTooComplex, "statement is too complex").WithHint("Split it into several statements.")
+	if w.bytes += len(step.SQL); w.bytes > maxSQLBytes { // each step repeats the WITH queries that it reads
+		w.r.tooComplex(0)
 	}
 	w.steps = append(w.steps, step)
 }

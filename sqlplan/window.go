@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/internal/errcode"
 	"github.com/quorate/quorate/internal/value"
+	"github.com/quorate/quorate/sqlplan/pgfunc"
 	"github.com/quorate/quorate/sqlplan/pgtime"
 	"github.com/quorate/quorate/sqlplan/pgtype"
 )
@@ -37,6 +38,27 @@ func (r *resolver) over(x *call, sc *scope) {
 		r.window(x.over, sc)
 		sc.core.windowed = true
 	}
+}
+
+// windowArguments prepares the resolved arguments of a window function, and returns the function that SQLite has to call.
+func (r *resolver) windowArguments(x *call, f *pgfunc.Function) *pgfunc.Function {
+	if len(x.args) == 3 { // the value and the default of lag() and lead()
+		pair := []expr{x.args[0], x.args[2]}
+		if _, ok := commonType(typesOf(pair)); ok {
+			r.unify(pair, x.name)
+			x.args[0], x.args[2] = pair[0], pair[1]
+		}
+	}
+	other := *f
+	switch {
+	case x.name == "ntile" && isNullConstant(x.args[0]), x.name == "nth_value" && isNullConstant(x.args[1]):
+		other.SQLite = "lag" // which returns NULL, and no error
+	case x.name == "lag" && len(x.args) > 1:
+		if c, ok := x.args[1].(*constant); ok && c.val.Int() < 0 { // SQLite's lag() does not see later rows
+			other.SQLite, x.args[1] = "lead", &constant{node: c.node, val: value.Int(-c.val.Int())}
+		}
+	}
+	return &other
 }
 
 // place returns the name of the clause for messages.
@@ -172,6 +194,8 @@ func (r *resolver) rangeOffsets(w *window, offsets []*expr) {
 		return
 	case t.OID == pgtype.Numeric:
 		by.x = r.formula("($1 * 1000000)::float8", by.x)
+	case t.OID == pgtype.Interval: // its order has years of 360 days, and its epoch of 365.25
+		by.x = r.formula("((extract(epoch FROM $1) - extract(year FROM $1) * 453600) * 1000000)::float8", by.x)
 	case timeRank(t.OID) > 0 || t.OID == pgtype.Time:
 		by.x = r.formula("(extract(epoch FROM $1) * 1000000)::float8", by.x)
 	default:
@@ -210,6 +234,9 @@ func (r *resolver) millionths(offset expr, oid uint32) float64 {
 	span, _ := pgtime.ReadInterval(c.val.Bytes())
 	if oid == pgtype.Time {
 		return float64(span.Micros)
+	}
+	if oid == pgtype.Interval {
+		return (float64(span.Months)*30+float64(span.Days))*24*3600e6 + float64(span.Micros)
 	}
 	zoned := oid == pgtype.Timestamptz && span.Days != 0
 	if r.zoneUsed = r.zoneUsed || zoned; span.Months != 0 || zoned && (r.stored != "" || r.location().String() != "UTC") {

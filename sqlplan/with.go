@@ -142,7 +142,7 @@ func (s *cteScope) find(name string) *cte {
 }
 
 func (r *resolver) withQuery(c *cte, outer *scope) {
-	volatile, acts := r.volatile, r.acts
+	volatile, acts, randoms := r.volatile, r.acts, r.randoms
 	r.volatile, r.acts, c.resolving = false, false, true
 	switch {
 	case r.err != nil:
@@ -161,7 +161,7 @@ func (r *resolver) withQuery(c *cte, outer *scope) {
 		r.traverse(c, t)
 	}
 	c.volatile = r.volatile || r.acts
-	if (r.acts || c.volatile && r.stored == "") && c.selfReads == 0 {
+	if (r.acts || r.randoms > randoms && r.stored == "") && c.selfReads == 0 {
 		c.materialized = "MATERIALIZED"
 	}
 	r.volatile, r.acts, c.resolving = r.volatile || volatile, r.acts || acts, false
