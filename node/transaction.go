@@ -39,6 +39,7 @@ type transaction struct {
 	since    uint64 // see sqlfsm.TransactionID
 	newest   bool   // the running statement has seen what was acknowledged before it
 	fresh    bool   // it has just begun, on the newest state
+	outdated bool   // see repeatOutdated
 	defines  bool   // it has executed DDL on the database
 	// temporary are the session's temporary relations, as of the beginning or of the commit.
 	temporary *sqlfsm.Temporary
@@ -116,6 +117,10 @@ func clientSchemaError(err error) error {
 
 // Refresh implements pgwire.Transaction.
 func (t *transaction) Refresh() error {
+	if t.Nested() {
+		t.outdated = !t.snapshot
+		return nil
+	}
 	if t.snapshot || t.fresh {
 		t.fresh = false
 		return nil
@@ -130,6 +135,9 @@ func (t *transaction) Refresh() error {
 // can follow.
 func (t *transaction) Execute(b sqlplan.Bound) (value.Result, error) {
 	if b.Plan.Schema {
+		if t.Nested() {
+			return value.Result{}, errNestedDDL()
+		}
 		return t.define(b)
 	}
 	if b.Plan.Explain != nil {
@@ -173,6 +181,9 @@ func (t *transaction) execute(b sqlplan.Bound) (value.Result, error) {
 	if b.Plan.Kind == sqlplan.Read && b.Plan.Locking == nil {
 		return t.read(b)
 	}
+	if t.Nested() {
+		return t.executeNested(b)
+	}
 	t.newest, t.fresh = false, false
 	if b.Rows != nil && !t.snapshot && t.TooOld() { // COPY does not move between its batches
 		if err := t.Transaction.Refresh(); err != nil {
@@ -194,6 +205,9 @@ func (t *transaction) execute(b sqlplan.Bound) (value.Result, error) {
 	return value.Result{}, errcode.Newf(errcode.SerializationFailure, "could not serialize access: the rows of the statement keep changing")
 }
 
+// readBytes bounds the result of read.
+const readBytes = 256 << 20
+
 // read executes a query.
 func (t *transaction) read(b sqlplan.Bound) (result value.Result, err error) {
 	rows, err := t.Query(b)
@@ -206,7 +220,9 @@ func (t *transaction) read(b sqlplan.Bound) (result value.Result, err error) {
 		if row == nil {
 			return result, err
 		}
-		result.Rows.Append(row)
+		if result.Rows.Append(row); result.Rows.Size() > readBytes {
+			return result, errcode.Newf(errcode.ProgramLimitExceeded, "the query returns more than %d MiB", readBytes>>20).WithHint("Read in smaller pieces.")
+		}
 	}
 }
 
@@ -223,6 +239,9 @@ func (t *transaction) attempt(b sqlplan.Bound) (result value.Result, again bool,
 		}
 	} else {
 		result, err = t.Transaction.Execute(b)
+		if t.outdated {
+			return result, true, t.repeatOutdated(err != nil)
+		}
 		if b.Plan.OneRow && !t.snapshot && !t.newest && (err != nil || t.Met() != 1) {
 			// Another row may have the key on the newest state, or triggers have read more.
 			if err == nil {

@@ -2,10 +2,10 @@ package pgwire
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"github.com/quorate/quorate/internal/value"
+	"github.com/quorate/quorate/procedural"
 	"github.com/quorate/quorate/sqlplan"
 	"github.com/quorate/quorate/sqlplan/pgfunc"
 )
@@ -145,4 +145,4 @@ const (
 )
 
 // ErrSchemaChanged means that the schema has changed since a statement was planned, and that nothing was executed.
-var ErrSchemaChanged = errors.New("pgwire: the schema has changed since the statement was planned")
+var ErrSchemaChanged = procedural.ErrSchemaChanged

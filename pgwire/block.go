@@ -37,9 +37,9 @@ func (p *savepoint) bytes() int { return 256 + len(p.name) + 64*(len(p.settings)
 // savepoints returns how many savepoints the transaction has.
 func (s *session) savepoints() int {
 	if s.block == nil {
-		return 0
+		return s.handlers
 	}
-	return len(s.block.savepoints)
+	return len(s.block.savepoints) + s.handlers
 }
 
 // hasSnapshot reports whether all queries of the block see the same state of the database.

@@ -217,7 +217,7 @@ func (c *copyIn) tryExecute() error {
 	for i := range c.rows {
 		b.Rows[i] = append(c.rows[i].params, session...)
 	}
-	result, err := c.s.own.Execute(b)
+	result, err := c.s.executeOwn(b)
 	if err == nil {
 		c.s.sequences.note([]value.Result{result})
 		if x.View {

@@ -24,7 +24,7 @@ func (s *session) needsOwn(last bool) bool {
 	local, locks, identified := false, false, false
 	for i := range tx.steps {
 		plan := tx.steps[i].portal.plan
-		if s.needsTemporary(plan) {
+		if plan.Interpreted != nil || s.needsTemporary(plan) {
 			return true
 		}
 		local, locks = local || plan.Local, locks || plan.NeedsExecute()
@@ -99,7 +99,7 @@ func (s *session) startOwn(p *portal) error {
 		return err
 	}
 	writes := p.plan.Kind == sqlplan.Write || p.plan.NeedsExecute()
-	if !p.plan.OneRow && (writes || p.consistency() != Stale) {
+	if !p.plan.OneRow && (writes || p.plan.Interpreted != nil || p.consistency() != Stale) {
 		if err := s.own.Refresh(); err != nil {
 			return err
 		}
@@ -119,14 +119,14 @@ func (s *session) startOwn(p *portal) error {
 }
 
 func (s *session) queryOwn(p *portal, writes bool) error {
-	if !writes {
+	if !writes && p.plan.Interpreted == nil {
 		rows, err := s.own.Query(s.bound(p))
 		if err == nil {
 			p.rows, p.state, s.tx.open = rows, portalOpen, p
 		}
 		return err
 	}
-	result, err := s.own.Execute(s.bound(p))
+	result, err := s.executeOwn(s.bound(p))
 	if err != nil {
 		return err
 	}

@@ -21,7 +21,7 @@ type formatCode = int16
 // begin sends what precedes a portal's first row: the plan's notices, and in the simple protocol the description.
 func (s *session) begin(p *portal) {
 	for _, notice := range p.plan.Warnings {
-		if s.env.minNotice == 0 {
+		if s.env.minNotice <= 0 {
 			s.out = appendError(s.out, severityNotice, &errcode.Error{Code: noticeCode(notice), Message: notice})
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/quorate/quorate/internal/errcode"
+	"github.com/quorate/quorate/procedural"
 )
 
 // session is the session of a client. Only its own goroutine uses the fields that mu does not guard.
@@ -44,14 +45,16 @@ type session struct {
 	block       *block // nil: no transaction block
 	advisory    advisoryLocks
 	listening   listening
-	own         Transaction     // executes the statements of a transaction that writes; nil: there is none
-	temporary   Temporary       // nil: the session has no temporary relations
-	skipping    bool            // after an error, until Sync
-	copying     bool            // COPY FROM is reading messages
-	ctx         context.Context // of the message that is being executed
-	timer       *time.Timer     // statement_timeout of that message
-	txTimer     *time.Timer     // transaction_timeout during that message
-	deadlineSet bool            // conn has a read deadline
+	own         Transaction             // executes the statements of a transaction that writes; nil: there is none
+	interpreter *procedural.Interpreter // nil until it is needed
+	handlers    int                     // running blocks with an EXCEPTION clause, each of which has a savepoint
+	temporary   Temporary               // nil: the session has no temporary relations
+	skipping    bool                    // after an error, until Sync
+	copying     bool                    // COPY FROM is reading messages
+	ctx         context.Context         // of the message that is being executed
+	timer       *time.Timer             // statement_timeout of that message
+	txTimer     *time.Timer             // transaction_timeout during that message
+	deadlineSet bool                    // conn has a read deadline
 
 	mu         sync.Mutex     // guards the fields below
 	closing    bool           // end was called

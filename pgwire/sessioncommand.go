@@ -71,14 +71,7 @@ func (s *session) sessionCommand(p *portal, several bool) error {
 	var err error
 	switch plan.Kind {
 	case sqlplan.Set:
-		settings := plan.Settings
-		if settings == nil {
-			settings = []sqlplan.Setting{plan.Setting}
-		}
-		err = s.beforeSet()
-		for i := 0; i < len(settings) && err == nil; i++ {
-			err = s.set(settings[i], several || s.block != nil)
-		}
+		err = s.setAll(plan, several || s.block != nil)
 	case sqlplan.Transaction:
 		tag, err = s.transactionCommand(plan)
 	case sqlplan.CopyIn:
@@ -114,7 +107,19 @@ func (s *session) sessionCommand(p *portal, several bool) error {
 	return nil
 }
 
-// set executes SET and RESET. An error later in the transaction undoes them.
+// setAll executes SET and RESET.
+func (s *session) setAll(plan *sqlplan.Plan, several bool) (err error) {
+	settings := plan.Settings
+	if settings == nil {
+		settings = []sqlplan.Setting{plan.Setting}
+	}
+	for i := 0; i < len(settings) && err == nil; i++ {
+		err = s.set(settings[i], several)
+	}
+	return err
+}
+
+// set changes a setting. An error later in the transaction undoes that.
 func (s *session) set(setting sqlplan.Setting, several bool) error {
 	name := strings.ToLower(setting.Name)
 	if err := s.checkRole(name, setting); err != nil {

@@ -38,7 +38,7 @@ var sessionSettings = []setting{
 	{"application_name", "", anyName, "Sets the application name to be reported in statistics and logs."},
 	{"backslash_quote", "safe_encoding", oneOf("safe_encoding", "on", "off"), `Sets whether "\'" is allowed in string literals.`},
 	{"bytea_output", "hex", oneOf("hex", "escape"), "Sets the output format for bytea."},
-	{"check_function_bodies", "on", boolean, "Accepted for dump files; there are no functions to check."},
+	{"check_function_bodies", "on", boolean, "Check the body of a function when it is created."},
 	{"client_encoding", "UTF8", clientEncoding, "Sets the client's character set encoding: UTF8."},
 	{"client_min_messages", "notice", oneOf("debug5", "debug4", "debug3", "debug2", "debug1", "log", "notice", "warning", "error"),
 		"Sets the message levels that are sent to the client."},
@@ -254,6 +254,7 @@ type environment struct {
 	idleInTxTimeout  time.Duration
 	txTimeout        time.Duration
 	minNotice        int // rank of client_min_messages
+	uncheckedBodies  bool
 }
 
 func (s *settings) environment() *environment {
@@ -272,6 +273,7 @@ func (s *settings) environment() *environment {
 		txTimeout:        durationOf(value("transaction_timeout")),
 		idleInTxTimeout:  durationOf(value("idle_in_transaction_session_timeout")),
 		minNotice:        noticeRank(value("client_min_messages")),
+		uncheckedBodies:  value("check_function_bodies") == "off",
 	}
 	if value("quorate.read_consistency") == "stale" {
 		env.consistency = Stale
@@ -286,7 +288,7 @@ func (s *settings) environment() *environment {
 
 // options returns what plans depend on.
 func (e *environment) options(types []uint32) sqlplan.Options {
-	return sqlplan.Options{ParamTypes: types, TimeZone: e.timeZone, Style: e.encoding.Style, Path: e.path}
+	return sqlplan.Options{ParamTypes: types, TimeZone: e.timeZone, Style: e.encoding.Style, Path: e.path, UncheckedBodies: e.uncheckedBodies}
 }
 
 // readOnly reports whether statements that write are refused.
@@ -305,6 +307,10 @@ func noticeRank(level string) int {
 		return 2
 	case "warning":
 		return 1
+	case "notice", "info":
+		return 0
+	case "log":
+		return -1
 	}
-	return 0
+	return -2
 }

@@ -28,6 +28,7 @@ func (s *session) query(body []byte) error {
 	}
 	answered, checked := false, false
 	for i, statement := range statements {
+		s.tx.statements += min(len(statements)-1, 1)
 		p, err := s.simplePortal(message.String, statement)
 		if err == nil && !checked && !isQueued(p.plan.Kind) {
 			checked = true

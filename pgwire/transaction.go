@@ -7,6 +7,7 @@ import (
 	"github.com/quorate/quorate/internal/errcode"
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/sqlplan"
+	"github.com/quorate/quorate/sqlplan/pgfunc"
 )
 
 // implicitTx is the implicit transaction of a simple query, or of the Executes up to Sync (PostgreSQL manual, sections
@@ -20,6 +21,8 @@ type implicitTx struct {
 	tail  []byte
 	// writes: a step writes, or has written.
 	writes bool
+	// statements counts those that read or write. A query string with several counts as one more.
+	statements int
 
 	// base is the schema of the database with which all steps are planned; nil: there are none. schema is base after
 	// the DDL of earlier steps, except that in defined.
@@ -77,13 +80,22 @@ func (s *session) schema() *sqlplan.Schema {
 	return s.tx.schema
 }
 
+// checkWritable refuses a statement that writes in a read-only transaction.
+func (e *environment) checkWritable(plan *sqlplan.Plan) error {
+	if plan.Kind == sqlplan.Write && e.readOnly && !plan.OnlyTemporary {
+		return errcode.Newf(errcode.ReadOnlySQLTransaction, "cannot execute %s in a read-only transaction", plan.Tag)
+	}
+	return nil
+}
+
 // enqueue adds a step for a statement that reads or writes.
 func (s *session) enqueue(p *portal, maxRows uint32) error {
 	plan := p.plan
-	if plan.Kind == sqlplan.Write && p.state == portalNew {
-		if p.env.readOnly && !plan.OnlyTemporary {
-			return errcode.Newf(errcode.ReadOnlySQLTransaction, "cannot execute %s in a read-only transaction", plan.Tag)
+	if p.state == portalNew {
+		if err := p.env.checkWritable(plan); err != nil {
+			return err
 		}
+		s.tx.statements++
 	}
 	if err := s.checkMemory(); err != nil {
 		return err
@@ -103,7 +115,8 @@ func (s *session) enqueue(p *portal, maxRows uint32) error {
 	if p.state == portalNew {
 		p.state = portalQueued
 	}
-	if s.own != nil || s.tx.writes && (s.tx.view != nil || s.block != nil && s.block.continued) {
+	// Procedural code may change the schema and the settings with which the next statement is planned.
+	if s.own != nil || plan.Interpreted != nil || s.tx.writes && (s.tx.view != nil || s.block != nil && s.block.continued) {
 		return s.runSteps(false)
 	}
 	return nil
@@ -317,6 +330,9 @@ func (s *session) runCommand() error {
 	tx := &s.tx
 	started := time.Now()
 	results, err := s.executeCommand()
+	if pgfunc.IsNeedsInterpreter(err) { // such as for a trigger that the action of a foreign key fires
+		return s.runOwn()
+	}
 	took := time.Since(started)
 	if last := tx.steps[len(tx.steps)-1].portal; err != nil && last.described && last.state == portalQueued && len(results) == tx.queued() {
 		results = results[:len(results)-1] // a deferred constraint has failed: in a query string, that is the last statement's error

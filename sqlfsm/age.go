@@ -34,7 +34,7 @@ func (f *FSM) endOldViews() {
 func (r *reader) endOldView(horizon int64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if v := r.view; v != nil && r.since.Load() < horizon {
+	if v := r.view; v != nil && r.since.Load() < horizon && (r.workspace == nil || r.workspace.nesting.depth == 0) { // a running statement ends by itself
 		v.end()
 		v.ended = true
 	}

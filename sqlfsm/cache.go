@@ -12,6 +12,7 @@ type cache struct {
 	byText map[string]*prepared
 	order  *list.List // of *prepared, the last used in front
 	limit  int
+	nested *cache // for statements that run while one of these does, or nil
 }
 
 // prepared is a compiled statement with what the guard found out about it.
@@ -78,4 +79,7 @@ func (c *cache) clear() {
 	}
 	clear(c.byText)
 	c.order.Init()
+	if c.nested != nil {
+		c.nested.clear()
+	}
 }

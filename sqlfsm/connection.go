@@ -33,6 +33,7 @@ type connection struct {
 	stopped     func() bool              // of a reader: reports whether its query is to end; nil on others
 	inSession   sessionCaller            // of a reader; nil on others
 	notify      func(Notification) error // nil on readers
+	workspace   *workspace               // whose connection this is; nil: another one
 	writing     bool                     // see Writing
 }
 

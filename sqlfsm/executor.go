@@ -93,7 +93,7 @@ func (x *executor) runPlain(s *statement, result *value.Result, collect, alone b
 		x.reads(p.reads)
 	}
 	collect = collect && s.hasRows
-	err := x.execute(p, s, result, collect)
+	err := x.executeWithTriggers(p, s, result, collect)
 	if err != nil {
 		err = x.explain(p, err) // while the connection still has the statement
 	}

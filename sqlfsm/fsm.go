@@ -314,7 +314,7 @@ func ownObjects(l feature.Level) int {
 	if l < feature.ClockReset {
 		return 3
 	}
-	return 11
+	return 12
 }
 
 // checkIdentity returns whether the file is new, and its feature level. It refuses the database of another program or of

@@ -19,6 +19,10 @@ func (t *Transaction) SelectLocking(b sqlplan.Bound, x *sqlplan.Locking, ask fun
 	if err != nil {
 		return result, err
 	}
+	s := lockingScan{t: t, x: x, ask: ask, skip: skip, left: most}
+	if t.Nested() {
+		return t.selectNested(b, &s)
+	}
 	t.reader.mu.Lock()
 	err = t.w.runOwn(t.w.own.savepoint)
 	t.reader.mu.Unlock()
@@ -26,7 +30,8 @@ func (t *Transaction) SelectLocking(b sqlplan.Bound, x *sqlplan.Locking, ask fun
 		return result, t.explainWrite(err)
 	}
 	t.last, t.before = &transactionPart{}, t.shown
-	s := lockingScan{t: t, x: x, ask: ask, skip: skip, left: most}
+	t.w.watch()
+	defer func() { t.w.watching = false }()
 	if err = s.run(b); err == nil {
 		err = t.last.rows.addAll(t.w)
 	}
@@ -81,8 +86,6 @@ func (s *lockingScan) run(b sqlplan.Bound) error {
 	if err != nil {
 		return err
 	}
-	s.t.w.watch()
-	defer func() { s.t.w.watching = false }()
 	for s.left != 0 && err == nil {
 		var row []value.Value
 		row, err = rows.Next()

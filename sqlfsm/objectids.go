@@ -28,7 +28,7 @@ const nextType = "next"
 
 // storeIDs creates the tables of comments, sequences and ids, with the ids that are valid now.
 func (f *FSM) storeIDs() error {
-	if err := f.writer.script(createObjects + createComments + createChanges + createOutcomes + createSequences + createUserTypes + createNamespaces + createPieces); err != nil {
+	if err := f.writer.script(createObjects + createComments + createChanges + createOutcomes + createSequences + createUserTypes + createNamespaces + createPieces + createRoutines); err != nil {
 		return err
 	}
 	f.changes.forget()
@@ -75,13 +75,16 @@ func (c *connection) loadIDs(t *schemaTable) error {
 	if err := c.loadNamespaces(t); err != nil {
 		return err
 	}
+	if err := c.loadRoutines(t); err != nil {
+		return err
+	}
 	return c.loadUserTypes(t)
 }
 
 // identify gives the objects that a statement has created or changed their ids, and stores the difference.
 func (x *executor) identify(before, after *schemaTable) error {
 	after.nextID, after.types = before.nextID, before.types
-	after.namespaces = before.namespaces
+	after.namespaces, after.routines = before.namespaces, before.routines
 	if before.nextID == 0 { // below feature.ClockReset
 		return nil
 	}

@@ -22,7 +22,6 @@ type reader struct {
 	pin           *sqlite.Stmt                       // reads a row, which fixes what a transaction sees
 	pool          *pool                              // that it belongs to; nil: it is for a long view
 	file          *pool                              // of a long view or a transaction: the pool on the same database file
-	workspace     *workspace                         // whose connection this is; nil: another one
 	catalog       *publishedSchema                   // whose catalogues are attached as pg_catalog; nil: none are
 	database      uint32                             // that they describe
 	ctx           context.Context                    // of the read view that uses the reader

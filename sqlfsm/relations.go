@@ -27,6 +27,7 @@ func (c *connection) readSchema() (*sqlplan.Schema, error) {
 func (c *connection) describeSchema(before *publishedSchema, table *schemaTable, retyped map[string]bool) (*sqlplan.Schema, error) {
 	next := before.schema.Clone()
 	next.Types, next.Namespaces = table.types, table.namespaces
+	next.Routines = table.routines
 	gone, made := difference(before.table.objects, table.objects)
 	gone, made = slices.DeleteFunc(gone, (*object).isTrigger), slices.DeleteFunc(made, (*object).isTrigger)
 	stale := make(map[string]bool, len(retyped)) // the relations to read

@@ -18,11 +18,13 @@ type rowEvent struct {
 	oldNumber, newNumber int64         // the rowid before and after
 	old, new             []value.Value // by column; nil: there is no row
 	before               uint64        // digest of the old record
+	direct               bool          // see sqlite.Preupdate.Direct
+	reported             bool          // no trigger is left to fire for it
 }
 
 // newRowEvent copies a change out of SQLite's memory.
 func newRowEvent(p *sqlite.Preupdate, table string) (e rowEvent, err error) {
-	e = rowEvent{table: table, oldNumber: p.OldRowID, newNumber: p.NewRowID}
+	e = rowEvent{table: table, oldNumber: p.OldRowID, newNumber: p.NewRowID, direct: p.Direct()}
 	n := p.Columns()
 	if p.Op != sqlite.RowInsert {
 		if e.before, err = recordDigest(p); err == nil {

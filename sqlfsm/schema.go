@@ -86,6 +86,11 @@ func (x *executor) changeTypes(s *statement) error {
 				return err
 			}
 			continue
+		case sqlplan.DefineRoutine:
+			if err := x.changeRoutine(&s.types[i]); err != nil {
+				return err
+			}
+			continue
 		case sqlplan.DefineType, sqlplan.DropType:
 			if err := x.changeUserType(&s.types[i]); err != nil {
 				return err

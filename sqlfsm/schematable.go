@@ -18,6 +18,7 @@ type schemaTable struct {
 	analyzed   bool            // there may be statistics
 	nextID     int64           // the id of the next object; 0 below feature.ClockReset
 	types      *sqlplan.UserTypes
+	routines   *sqlplan.Routines
 	namespaces *sqlplan.Namespaces
 	reserved   int // number of objects with reserved names
 }

@@ -38,7 +38,7 @@ func (w *workspace) tryKeys(run func() error) (taken bool, err error) {
 	if err = run(); err == nil {
 		return false, nil
 	}
-	if e := (*errcode.Error)(nil); !errors.As(err, &e) || e.Code != errcode.UniqueViolation {
+	if e := (*errcode.Error)(nil); !errors.As(err, &e) || e.Code != errcode.UniqueViolation || w.nesting.interpreted { // SQLite may have kept what functions have changed
 		return false, err
 	}
 	w.events, w.bytes = w.events[:events], bytes
@@ -52,7 +52,7 @@ func (w *workspace) tryKeys(run func() error) (taken bool, err error) {
 // runSteps executes steps. After an error, the caller has to undo them.
 func (t *Transaction) runSteps(steps []sqlplan.Step, args []value.Value, result *value.Result) error {
 	w := t.w
-	if err := w.writer.query("SAVEPOINT steps", nil); err != nil {
+	if err := t.unlessNested("SAVEPOINT steps"); err != nil {
 		return err
 	}
 	run := stepRun{t: t, args: slices.Clip(args), first: len(w.events), written: map[rowName]bool{}, changed: map[string]bool{}}
@@ -90,7 +90,15 @@ func (t *Transaction) runSteps(steps []sqlplan.Step, args []value.Value, result 
 			return violated
 		}
 	}
-	return w.writer.query("RELEASE steps", nil)
+	return t.unlessNested("RELEASE steps")
+}
+
+// unlessNested executes a statement about a savepoint, which SQLite refuses while another statement writes.
+func (t *Transaction) unlessNested(sql string) error {
+	if t.Nested() {
+		return nil
+	}
+	return t.w.writer.query(sql, nil)
 }
 
 func (run *stepRun) note(step *sqlplan.Step, events []rowEvent) {
@@ -150,7 +158,10 @@ func (run *stepRun) onFirstState(query func() error) error {
 	if w.events = events; err != nil {
 		return err
 	}
-	if err := w.writer.query("ROLLBACK TO steps", nil); err != nil {
+	if run.t.Nested() {
+		_, err = w.restoreRows(events[run.first:])
+	}
+	if err := cmp.Or(err, run.t.unlessNested("ROLLBACK TO steps")); err != nil {
 		return err
 	}
 	if err := query(); err != nil {

@@ -28,6 +28,7 @@ type Temporary struct {
 type temporarySchema struct {
 	objects   []*object
 	relations []*sqlplan.Relation
+	routines  []sqlplan.RoutineDefinition
 	rows      map[string][][]value.Value // of describingTables
 	temporaryIDs
 
@@ -62,6 +63,9 @@ func (m *Temporary) Schema(base *sqlplan.Schema) *sqlplan.Schema {
 		for _, rel := range m.relations {
 			m.schema.Add(rel)
 		}
+		if len(m.routines) > 0 {
+			m.schema.Routines = base.Routines.With(m.routines...)
+		}
 	}
 	return m.schema
 }
@@ -73,6 +77,7 @@ func (m *Temporary) over(base *publishedSchema) *publishedSchema {
 	}
 	if schema := m.Schema(base.schema); m.shown == nil {
 		table := *base.table
+		table.routines = schema.Routines
 		table.objects = slices.Concat(table.objects, m.objects)
 		table.views = newSchemaTable(table.objects, base.table).views
 		m.shown = &publishedSchema{schema, &table}
@@ -197,7 +202,7 @@ func (t *Transaction) OnCommit(action sqlplan.OnCommit) (tables []string) {
 // follow. The result shares its storage with the relations that the transaction began with: the caller goes on with one of the
 // two, and closes the other only if that one is nil.
 func (t *Transaction) SaveTemporary() (*Temporary, error) {
-	if t.temporary == nil && t.ids.nextID == firstTemporaryID {
+	if t.temporary == nil && t.ids.nextID == firstTemporaryID && len(t.shown.schema.Routines.Temporary()) == 0 {
 		return nil, nil
 	}
 	t.reader.mu.Lock()
@@ -225,7 +230,7 @@ func (t *Transaction) saveTemporary() (m *Temporary, err error) {
 	m = &Temporary{roots: make(map[string]uint32), sequences: make(map[string]sequences.Row)}
 	if !defined {
 		m.temporarySchema = t.temporary.temporarySchema
-	} else if m.temporarySchema, err = t.describeTemporary(); err != nil || len(m.relations) == 0 {
+	} else if m.temporarySchema, err = t.describeTemporary(); err != nil || len(m.relations)+len(m.routines) == 0 {
 		return nil, err
 	}
 	for _, rel := range m.relations {
@@ -287,6 +292,7 @@ func (t *Transaction) describeTemporary() (*temporarySchema, error) {
 			s.onCommit[o.id] = action
 		}
 	}
+	s.routines = t.shown.schema.Routines.Temporary()
 	for _, rel := range t.shown.schema.Relations {
 		if sqlplan.IsTemporary(rel.Name) || sqlplan.IsTemporary(rel.Table) {
 			s.relations = append(s.relations, rel)

@@ -230,15 +230,21 @@ func (t *Transaction) ready(plan *sqlplan.Plan) error {
 	if plan.SchemaVersion != t.shown.schema.Version {
 		return ErrSchemaChanged
 	}
-	if !plan.Catalog {
+	if !plan.Catalog && (plan.Interpreted == nil || t.Nested()) { // procedural code may read the catalogues
 		return nil
 	}
 	if t.reader.catalog != nil && (t.reader.catalog != t.shown || t.reader.database != plan.Database) {
+		if t.Nested() {
+			return notSupported("this function cannot read the system catalogues here").WithHint("Call it by name.")
+		}
 		// SQLite cannot detach what the open transaction has read.
 		t.w.undo()
 		if err := errors.Join(t.reader.detachCatalog(), t.remake(false)); err != nil {
 			return err
 		}
+	}
+	if !plan.Catalog {
+		return nil
 	}
 	return t.attachCatalog(plan.Database)
 }
@@ -250,6 +256,9 @@ func (t *Transaction) Execute(b sqlplan.Bound) (result value.Result, err error) 
 	defer t.reader.mu.Unlock()
 	if err := t.ready(b.Plan); err != nil {
 		return result, t.explainWrite(err)
+	}
+	if t.reader.session = b.Session; t.Nested() {
+		return t.executeNested(b)
 	}
 	if b.Plan.Schema {
 		if verb := maintenanceVerb([]byte(b.Plan.SQL)); verb != "" {
@@ -263,7 +272,7 @@ func (t *Transaction) Execute(b sqlplan.Bound) (result value.Result, err error) 
 	if err := w.runOwn(w.own.savepoint); err != nil {
 		return result, t.explainWrite(err)
 	}
-	t.before, t.reader.session = t.shown, b.Session
+	t.before = t.shown
 	s := statement{schema: b.Plan.Schema, hasRows: b.Plan.Columns != nil, sql: []byte(b.Plan.SQL), types: b.Plan.Types, args: b.Args}
 	t.last = &transactionPart{}
 	w.events, w.notified = w.events[:0], notifications{}
@@ -278,9 +287,14 @@ func (t *Transaction) Execute(b sqlplan.Bound) (result value.Result, err error) 
 		err = t.define(t.last)
 	} else {
 		w.watch()
+		w.nesting = nesting{writable: true}
+		if in := w.interpreter(); in != nil {
+			in.Attempt()
+		}
 		w.writer.db.IgnoreForeignKeys(w.explaining)
 		err = t.runPlan(b, &s, &result)
 		w.writer.db.IgnoreForeignKeys(false)
+		w.nesting = nesting{}
 		if refused := w.unwatch(); refused != nil {
 			err = refused
 		}
@@ -414,6 +428,9 @@ func (t *Transaction) Keep() error {
 			return err
 		}
 	}
+	if in := t.w.interpreter(); in != nil {
+		in.Keep()
+	}
 	t.levels[len(t.levels)-1].add(t.last)
 	t.continued = t.continued || t.defining != nil && t.last.whole != nil
 	t.last = nil
@@ -458,6 +475,10 @@ func (t *Transaction) undo() {
 
 // Savepoint begins a part of the transaction that RollbackTo can undo. Savepoints are numbered from 1.
 func (t *Transaction) Savepoint() {
+	if w := t.w; t.Nested() {
+		w.nesting.savepoints = append(w.nesting.savepoints, nestedSavepoint{len(w.events), len(w.notified.list)})
+		return
+	}
 	t.levels = append(t.levels, transactionLevel{shown: t.shown, modes: t.modes})
 }
 
@@ -465,6 +486,10 @@ func (t *Transaction) Savepoint() {
 func (t *Transaction) RollbackTo(savepoint int) {
 	t.reader.mu.Lock()
 	defer t.reader.mu.Unlock()
+	if t.Nested() {
+		t.w.rollbackNested(savepoint - len(t.levels))
+		return
+	}
 	t.lost = t.lost || t.last != nil // it has failed after Execute
 	t.last = nil
 	for _, l := range t.levels[savepoint:] {
@@ -477,6 +502,10 @@ func (t *Transaction) RollbackTo(savepoint int) {
 
 // Release removes a savepoint and those after it, and keeps what was done since.
 func (t *Transaction) Release(savepoint int) {
+	if n := &t.w.nesting; t.Nested() {
+		n.savepoints = n.savepoints[:savepoint-len(t.levels)]
+		return
+	}
 	if savepoint == len(t.levels) {
 		return
 	}

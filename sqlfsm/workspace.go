@@ -21,6 +21,7 @@ type workspace struct {
 	salt     uint64   // for locks that exclude nobody
 	defined  bool     // the schema was changed: SQLite may have one in memory that does not exist any more
 
+	nesting   nesting
 	deferring bool // foreign keys may be deferred otherwise than they were declared
 
 	// While a statement runs, the hook adds the changes of rows to events.
@@ -68,7 +69,7 @@ func (w *workspace) setHooks(f *FSM) {
 	c.stopped = func() bool { return w.reader.ctx.Err() != nil || w.reader.since.Load() < f.horizon.Load() }
 	w.budget.db, w.budget.effects, w.budget.watch = c.db, &w.effects, w.budget.allocate
 	c.db.SetProgress(cancelSteps, func() bool {
-		return c.stopped() || w.bytes > eventBytes || !c.db.Nested() && w.budget.stop()
+		return c.stopped() || w.bytes > eventBytes || (!c.db.Nested() || w.nesting.depth > 0) && w.budget.stop()
 	})
 	c.db.SetPreupdateHook(w.changing)
 }
@@ -107,6 +108,10 @@ func (w *workspace) changing(p *sqlite.Preupdate) {
 		return
 	case strings.HasPrefix(w.name, reservedPrefix), strings.HasPrefix(w.name, "sqlite_"):
 		return // DDL writes them, and does so again when the transaction's entry is applied
+	}
+	if w.nesting.interpreted && p.Moved() {
+		w.failure = notSupported("a function cannot change the table while ON CONFLICT DO UPDATE computes a row of it").WithHint("Call the function in a statement of its own.")
+		return
 	}
 	e, err := newRowEvent(p, w.name)
 	if err != nil {

@@ -154,8 +154,9 @@ type (
 		schema   string // before the name, or ""
 		name     string
 		args     []expr
-		star     bool // count(*)
-		variadic bool // the last argument follows VARIADIC
+		names    []string // of the last arguments, in named notation
+		star     bool     // count(*)
+		variadic bool     // the last argument follows VARIADIC
 		distinct bool
 		order    []orderItem
 		within   bool // order is that of WITHIN GROUP
@@ -436,6 +437,7 @@ type (
 		where     expr
 		returning []selectItem
 		notes     *notes
+		rowid     expr // set by deleteTriggers
 	}
 )
 

@@ -121,5 +121,8 @@ func appendKey(dst []byte, text string, o Options) []byte {
 		dst = encoding.BigEndian.AppendUint32(dst, t)
 	}
 	dst = append(dst, byte(o.Style.Format), byte(o.Style.Order), byte(o.Style.Intervals))
+	if o.UncheckedBodies {
+		dst = append(dst, 0xff) // no text begins with it
+	}
 	return append(dst, text...)
 }

@@ -20,13 +20,16 @@ type edit struct {
 // After returns the schema with p's DDL applied, for planning the next statements of the same group. The version
 // stays the same.
 func (s *Schema) After(p *Plan) *Schema {
-	if len(p.edits) == 0 && p.types == nil && p.namespaces == nil {
+	if len(p.edits) == 0 && p.types == nil && p.routines == nil && p.namespaces == nil {
 		return s
 	}
 	next := s.Clone()
 	if p.namespaces != nil {
 		next.Namespaces = p.namespaces
 		next = next.along(cmp.Or(s.path, defaultPath).SearchPath)
+	}
+	if p.routines != nil {
+		next.Routines = p.routines
 	}
 	if p.types != nil {
 		next.Types = p.types

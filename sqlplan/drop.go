@@ -145,6 +145,7 @@ func (r *resolver) planTruncate(s *truncate) *Plan {
 		rel := tables[next]
 		tables = slices.Delete(slices.Clone(tables), next, next+1)
 		r.dropped = tables
+		r.noteChange(rel, "TRUNCATE", nil)
 		parts = append(parts, r.finish(Write, "", func(p *printer) {
 			p.w("DELETE FROM ")
 			p.name(rel.Name)

@@ -52,6 +52,8 @@ func (f *Footprint) addChanges(list []TypeChange) {
 		switch {
 		case c.Op.CommentType() != "":
 			f.Used = append(f.Used, c.Relation)
+		case c.Op == DefineRoutine:
+			f.Changed, f.Numbered = append(f.Changed, c.Relation), true
 		case c.Op > DropSequence:
 			f.Numbered = true
 		default:

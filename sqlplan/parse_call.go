@@ -30,11 +30,9 @@ func (p *parser) call(pos int, name string) expr {
 				p.unexpected()
 			}
 			c.variadic = p.accept("variadic")
+			p.argumentName(c)
 			return p.expr()
 		})
-		if p.isOp("=>") || p.isOp(":=") {
-			p.unsupported(p.tok.pos, "named notation in a function call")
-		}
 		if p.accept2("order", "by") {
 			c.order = p.orderItems()
 		}

@@ -299,8 +299,6 @@ func (p *parser) discard() statement {
 
 // refusals maps the first word of statements that are not supported to a hint.
 var refusals = map[string]string{
-	"call":     "",
-	"do":       "",
 	"load":     "",
 	"security": "",
 	"import":   "",

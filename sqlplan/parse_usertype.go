@@ -53,13 +53,13 @@ func (p *parser) createType() statement {
 	}
 	p.expectOp("(")
 	if !p.isOp(")") {
-		s.labels = commaList(p, p.enumLabel)
+		s.labels = commaList(p, p.stringConstant)
 	}
 	p.expectOp(")")
 	return s
 }
 
-func (p *parser) enumLabel() nameAt {
+func (p *parser) stringConstant() nameAt {
 	label := nameAt{p.tok.pos, p.tok.text}
 	if p.tok.kind != tokString {
 		p.unexpected()
@@ -81,16 +81,16 @@ func (p *parser) alterType() statement {
 	switch {
 	case p.accept2("add", "value"):
 		s.kind, s.conditional = "ADD VALUE", p.ifNotExists()
-		s.label = p.enumLabel()
+		s.label = p.stringConstant()
 		if p.is("before") || p.is("after") {
 			s.place = strings.ToUpper(p.tok.text)
 			p.advance()
-			s.neighbour = p.enumLabel()
+			s.neighbour = p.stringConstant()
 		}
 	case p.accept2("rename", "value"):
-		s.kind, s.label = "RENAME VALUE", p.enumLabel()
+		s.kind, s.label = "RENAME VALUE", p.stringConstant()
 		p.expect("to")
-		s.to = p.enumLabel()
+		s.to = p.stringConstant()
 	case p.accept2("rename", "to"):
 		s.kind, s.to = "RENAME", p.nameAt()
 	case p.accept2("owner", "to"):

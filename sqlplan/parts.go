@@ -24,6 +24,9 @@ func (r *resolver) inParts(tag string, parts []*Plan) *Plan {
 		whole.Schema = whole.Schema || p.Schema
 		whole.Warnings = append(whole.Warnings, p.Warnings...)
 		whole.edits = append(whole.edits, p.edits...)
+		if p.routines != nil {
+			whole.routines = p.routines
+		}
 		if p.types != nil {
 			whole.types = p.types
 		}
@@ -44,6 +47,7 @@ func (r *resolver) inParts(tag string, parts []*Plan) *Plan {
 	only.Tag, only.Warnings = tag, whole.Warnings
 	only.edits, only.types = whole.edits, whole.types
 	only.namespaces = whole.namespaces
+	only.routines = whole.routines
 	return &only
 }
 

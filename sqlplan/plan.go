@@ -111,10 +111,16 @@ type Plan struct {
 	// Volatile is set if the statement calls a function whose result differs from call to call.
 	Volatile bool
 	Warnings []string // sent as notices
+	// Interpreted is set if the statement needs package procedural.
+	Interpreted *Interpreted
+	// For a statement of a routine, Variables are its parameters, and Reads the relations in its FROM clauses.
+	Variables []Variable
+	Reads     []*Relation
 
 	options    *Options    // of DDL, for ValidFor
 	edits      []edit      // changes to the schema, for Schema.After
 	types      *UserTypes  // if set, they replace those of the schema
+	routines   *Routines   // likewise
 	namespaces *Namespaces // likewise
 }
 

@@ -1,6 +1,7 @@
 package sqlplan
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -548,11 +549,11 @@ func (p *printer) delete(s *deleteStatement) {
 	p.w("DELETE FROM ")
 	p.target(s.target)
 	switch {
-	case s.using != nil || s.notes != nil:
-		rowid := s.target.item.rowid()
+	case s.using != nil || s.notes != nil || s.rowid != nil:
+		rowid := cmp.Or(s.rowid, s.target.item.rowid())
 		p.w(" WHERE ", s.target.item.rowidName(), " IN (SELECT ")
 		if s.notes != nil {
-			rowid = s.notes.note(rowid, rowid)
+			rowid = s.notes.note(rowid, s.target.item.rowid())
 		}
 		p.expr(rowid)
 		p.w(" FROM ")

@@ -22,6 +22,12 @@ func (r *resolver) call(x *call, sc *scope) expr {
 	if e, isSet := r.setInList(x, sc); isSet {
 		return e
 	}
+	if e := r.routineCall(x, sc); e != nil {
+		return e
+	}
+	if x.names != nil {
+		r.positional(x)
+	}
 	if e, done := r.plannerFunction(x, sc); done {
 		return e
 	}
@@ -433,6 +439,7 @@ func (r *resolver) applyFunction(x *call, f *pgfunc.Function, sc *scope) expr {
 		x.args = append(x.args, r.notifier(x.pos))
 	}
 	r.volatile = r.volatile || f.Volatile
+	r.random = r.random || f.Volatile && !pgtype.IsTime(f.Result)
 	if f.Volatile && (strings.Contains(f.Name, "random") || f.Result == pgtype.UUID) {
 		r.randoms++
 	}

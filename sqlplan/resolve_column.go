@@ -15,6 +15,11 @@ func (r *resolver) column(x *columnRef, sc *scope) expr {
 	if r.err != nil {
 		return x
 	}
+	if r.inRoutine() {
+		if v := r.columnVariable(x, sc); v != nil {
+			return v
+		}
+	}
 	allowed := r.indexAllowed
 	r.indexAllowed = false
 	for s := sc; s != nil; s = s.parent {
@@ -189,6 +194,9 @@ func (r *resolver) expandStar(x *star, sc *scope) []selectItem {
 	}
 	sc.used = sc.used || found
 	if !found && x.table != "" {
+		if fields := r.variableFields(x); fields != nil {
+			return fields
+		}
 		r.fail(x.pos, errcode.UndefinedTable, "missing FROM-clause entry for table \"%s\"", x.table)
 	}
 	return items

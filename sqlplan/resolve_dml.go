@@ -94,7 +94,6 @@ func (r *resolver) assign(e expr, item *rangeItem, column int) expr {
 func (r *resolver) notNullKey(e expr, rel *Relation, c *Column) expr {
 	if isNullConstant(e) {
 		r.nullKey(e.base().pos, rel, c)
-		return e
 	}
 	if notNull(e) {
 		return e
@@ -105,6 +104,9 @@ func (r *resolver) notNullKey(e expr, rel *Relation, c *Column) expr {
 
 // nullKey refuses a NULL for an integer primary key.
 func (r *resolver) nullKey(pos int, rel *Relation, c *Column) {
+	if len(r.beforeTriggers(rel, "INSERT", nil)) > 0 {
+		return // they may give it a value
+	}
 	err := r.fail(pos, errcode.NotNullViolation, "null value in column \"%s\" of relation \"%s\" violates not-null constraint", c.Name, rel.Name)
 	err.Table, err.Column, err.Position = rel.Name, c.Name, 0 // PostgreSQL finds it when it executes the statement
 	if !c.Identity && c.Default == "" {
@@ -147,7 +149,7 @@ func (r *resolver) insert(s *insertStatement) []outColumn {
 		columns = r.insertQuery(s, item, columns)
 	}
 	r.missingKey(s, item, columns)
-	columns = r.fillDefaults(s, item, columns)
+	columns = r.fillDefaults(s, item, r.insertTriggers(s, item, columns))
 	if s.source == nil && s.conflict != nil { // SQLite has no ON CONFLICT after DEFAULT VALUES
 		s.source = &query{values: &values{rows: [][]expr{{&defaultValue{node{pos: s.target.pos}}}}}}
 		columns = r.defaultRows(s.source.values.rows, item)
@@ -489,7 +491,7 @@ func (r *resolver) sets(list []assignment, item *rangeItem, sc *scope) []assignm
 		r.alwaysGenerated(a.x.base().pos, item.relation, &item.relation.Columns[columns[0]], "column \"%s\" can only be updated to DEFAULT", "")
 		a.x = r.assign(r.expr(a.x, sc), item, columns[0])
 	}
-	return list
+	return r.updateTriggers(list, item)
 }
 
 // setQuery resolves (a, b) = (SELECT …).
@@ -527,6 +529,7 @@ func (r *resolver) update(s *updateStatement) []outColumn {
 		sc.clause = "WHERE"
 		s.where = r.boolean(r.expr(s.where, sc), "WHERE")
 	}
+	r.separateRoutines(s, item.relation)
 	defer r.noteOneRow(s.where, item)
 	cols, notes := r.returning(&s.returning, item, sc.items[1:], func(attribute int16) bool { return !s.changes(item, attribute) })
 	s.notes, s.readsOwn = notes, s.readsOwn || notes != nil
@@ -560,6 +563,7 @@ func (r *resolver) delete(s *deleteStatement) []outColumn {
 	if s.using != nil && (item.relation.Kind != Table || item.relation.WithoutRowid || item.rowidName() == "") {
 		r.unsupported(s.target.pos, "DELETE USING on a table without row ids").WithHint("Use WHERE … IN (SELECT …).")
 	}
+	r.deleteTriggers(s, item)
 	defer r.noteOneRow(s.where, item)
 	cols, notes := r.returning(&s.returning, item, sc.items[1:], func(int16) bool { return true })
 	s.notes = notes

@@ -27,6 +27,9 @@ func (r *resolver) unmeasured(e expr, sc *scope) expr {
 		if r.own > 0 {
 			return r.argumentOf(x.n)
 		}
+		if r.inRoutine() {
+			return r.numberedVariable(x)
+		}
 		return r.param(x)
 	case *columnRef:
 		if x.col != nil {

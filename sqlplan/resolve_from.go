@@ -120,6 +120,9 @@ func (r *resolver) tableRef(x *tableRef, sc *scope) fromItem {
 		}
 	}
 	if x.schema == "pg_catalog" || x.schema == "information_schema" || x.schema == "" && r.schema.find(r.schema.path.find("", x.name, r.schema.taken)) == nil {
+		if rows := r.transitionTable(x, name, sc); rows != nil {
+			return rows
+		}
 		if item := r.catalogRef(x, sc); item != nil {
 			r.tables = r.tables || r.catalog // else only the session's values are read
 			return item

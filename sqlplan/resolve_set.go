@@ -50,6 +50,9 @@ var arraySets = map[string]string{"string_to_table": "string_to_array", "regexp_
 // setParts resolves a call of a set-returning function. ok is false for other functions. lists are the elements of the
 // arguments of unnest if all of them are constructors or literals. stream: generate_series may be left to generateSeries.
 func (r *resolver) setParts(c *call, sc *scope, stream bool) (parts []setPart, lists [][]expr, ok bool) {
+	if parts, ok := r.routineParts(c, sc); ok {
+		return parts, nil, true
+	}
 	switch c.name {
 	case "unnest":
 		parts, lists = r.unnest(c, sc)

@@ -58,6 +58,9 @@ type resolver struct {
 	own       int    // how deep it is nested
 	arguments []expr // of the inlined function
 	ranges    int    // the number of names given by unambiguous
+
+	options Options
+	routineUse
 }
 
 func (r *resolver) fail(pos int, code errcode.Code, format string, args ...any) *errcode.Error {

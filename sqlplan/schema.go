@@ -19,6 +19,8 @@ type Schema struct {
 	Relations map[string]*Relation
 	// Types are the types that users have defined; nil: there are none, and never were.
 	Types *UserTypes
+	// Routines are the functions and procedures, with the triggers that call them; nil: there are none, and never were.
+	Routines *Routines
 	// Namespaces are the databases and their schemas.
 	Namespaces *Namespaces
 	// path is that of the statement that is being planned.
@@ -225,6 +227,7 @@ const (
 	DropType           // with the key Relation
 	CommentOnType
 	DefineNamespace // creates, changes or drops a database or schema; NewName is its definition
+	DefineRoutine   // NewName is a RoutineDefinition, and Relation the table of a trigger
 	CopyComments    // the columns of Relation get the comments on those of NewName
 )
 

@@ -22,6 +22,10 @@ type Options struct {
 	Path SearchPath
 	// Loading is set for the statements of an import. Foreign keys can then name tables that are created later.
 	Loading bool
+	// UncheckedBodies is set if check_function_bodies is off.
+	UncheckedBodies bool
+	// Variables are set for the statements of a routine, which are not for the Cache.
+	Variables *Variables
 }
 
 // Plan plans one statement. Its error is an *errcode.Error with a position in text.
@@ -32,8 +36,7 @@ func (s *Schema) Plan(text string, o Options) (*Plan, error) {
 	if s = s.along(o.Path); s.path.databaseName() == "" {
 		return nil, errcode.Newf(errcode.InvalidCatalogName, "the database of this session was dropped").WithHint("Connect again.")
 	}
-	p := newParser(text)
-	p.types, p.path = s.Types, s.path
+	p := s.parser(text)
 	statement := p.statement()
 	source := strings.TrimSpace(text)
 	if p.acceptOp(";") {
@@ -44,14 +47,20 @@ func (s *Schema) Plan(text string, o Options) (*Plan, error) {
 	if p.err != nil {
 		return nil, s.Namespaces.Readable(s.Types.named(p.err), o.Path)
 	}
-	r := &resolver{schema: s, src: text, zone: o.TimeZone, style: o.Style, loading: o.Loading, write: p.changes}
+	r := &resolver{options: o, schema: s, src: text, zone: o.TimeZone, style: o.Style, loading: o.Loading, write: p.changes}
 	for _, oid := range o.ParamTypes {
 		if oid == pgtype.Unknown {
 			oid = 0
 		}
 		r.params = append(r.params, pgtype.Of(oid))
 	}
+	if o.Variables != nil && o.Variables.Assign {
+		r.assignPart(statement)
+	}
 	plan := r.plan(statement)
+	if r.err == nil && plan.Schema && s.Routines != nil {
+		plan = r.followRoutines(plan, strings.HasSuffix(FoldName(source), "cascade"))
+	}
 	r.keepLocal(plan)
 	if r.err == nil && s.Level < feature.ClockReset {
 		r.checkNameCase(plan)
@@ -72,7 +81,15 @@ func (s *Schema) Plan(text string, o Options) (*Plan, error) {
 		options := o
 		plan.options = &options
 	}
+	r.finishRoutines(plan)
 	return plan, nil
+}
+
+// parser returns a parser that knows the types of the schema.
+func (s *Schema) parser(text string) *parser {
+	p := newParser(text)
+	p.types, p.path = s.Types, s.path
+	return p
 }
 
 // CheckSyntax returns the error of Plan that does not depend on a schema.
@@ -95,6 +112,9 @@ func (p *parser) statement() statement {
 	}
 	if p.isOp("(") {
 		return p.selectStatement(p.query())
+	}
+	if s := p.routineStatement(); s != nil {
+		return s
 	}
 	if s := p.namespaceStatement(); s != nil {
 		return s
@@ -243,6 +263,8 @@ func (r *resolver) plan(s statement) *Plan {
 		return r.planMerge(x)
 	case *explainStatement:
 		return r.planExplain(x)
+	case routineStatement:
+		return x(r)
 	case *notifyStatement:
 		return r.planNotify(x)
 	case *truncate:

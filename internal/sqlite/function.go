@@ -22,8 +22,8 @@ type Function struct {
 	Scalar func(args []value.Value) (value.Value, error)
 }
 
-// function is a Function with a buffer for its arguments. One buffer is enough: a function runs no SQL, so it is not
-// called again before it returns.
+// function is a Function with a buffer for its arguments. A function that runs SQL must copy them first, because it may
+// be called again before it returns.
 type function struct {
 	Function
 	args []value.Value

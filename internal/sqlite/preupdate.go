@@ -77,6 +77,13 @@ func (p *Preupdate) value(rc int32) (value.Value, error) {
 // Direct reports whether the running statement makes the change itself, and not a trigger or a foreign key's action.
 func (p *Preupdate) Direct() bool { return (*lib.TVdbe)(unsafe.Pointer(p.running().Fv)).FnFrame == 0 }
 
+// Moved reports whether another statement has moved the cursor away from the old row, which cannot be read then.
+func (p *Preupdate) Moved() bool { return p.Op != RowInsert && p.cursor().FeState != lib.CURSOR_VALID }
+
+func (p *Preupdate) cursor() *lib.TBtCursor {
+	return (*lib.TBtCursor)(unsafe.Pointer((*lib.TVdbeCursor)(unsafe.Pointer(p.running().FpCsr)).Fuc.FpCursor))
+}
+
 // Shadow reports whether the table belongs to a virtual table (https://sqlite.org/vtab.html#xshadowname).
 func (p *Preupdate) Shadow() bool { return p.table().FtabFlags&lib.TF_Shadow != 0 }
 
@@ -131,7 +138,7 @@ func (p *Preupdate) OldRecord() ([]byte, error) {
 	if table.FiPKey >= 0 && table.FnNVCol == 1 {
 		return nil, nil
 	}
-	cursor := (*lib.TBtCursor)(unsafe.Pointer((*lib.TVdbeCursor)(unsafe.Pointer(p.running().FpCsr)).Fuc.FpCursor))
+	cursor := p.cursor()
 	// The cursor has the record if it has read the row, as after every WHERE, and the page holds all of it if it is
 	// short.
 	if i := &cursor.Finfo; cursor.FeState == lib.CURSOR_VALID && i.FnSize != 0 && uint32(i.FnLocal) == i.FnPayload {

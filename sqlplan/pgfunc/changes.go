@@ -22,6 +22,8 @@ type Changes struct {
 	bytes    int
 	last     int64 // the row that was changed last, by its rowid before that
 	replaced bool
+	count    int           // of the changes that Saw has taken
+	held     []value.Value // see q_hold
 }
 
 // Reset begins a statement.
@@ -34,6 +36,7 @@ func (c *Changes) Reset() {
 // Saw takes a change that the statement makes itself, not by a trigger. insert and remove: there is no row before or after.
 func (c *Changes) Saw(before, after int64, insert, remove bool) {
 	c.last, c.replaced = before, !insert
+	c.count++
 	if c.touched != nil && !remove {
 		c.touched[after] = true
 	}

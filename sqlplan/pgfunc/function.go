@@ -161,7 +161,7 @@ func init() {
 		byName[level] = atLevel(declared, feature.Level(level))
 	}
 	for _, table := range [][]internalFunction{operatorFunctions, arrayOperators, orderedSetFunctions, patternOperators, castFunctions(), releasedTimeOperators, timeOperators,
-		sqliteRandom, refusal, changeFunctions} {
+		sqliteRandom, refusal, changeFunctions, routineFunctions} {
 		for _, f := range table {
 			implement(f.name, f.args, f.strict, !f.volatile, f.code)
 			if Corrected(f.name) {
