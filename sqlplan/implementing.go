@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/quorate/quorate/internal/feature"
 	"github.com/quorate/quorate/sqlplan/pgcatalog"
 	"github.com/quorate/quorate/sqlplan/pgfunc"
 	"github.com/quorate/quorate/sqlplan/pgtype"
@@ -29,9 +30,7 @@ var implementing = sync.OnceValue(func() map[string][]*pgfunc.Function {
 	}
 	operators, casts := map[string]string{}, map[string]bool{} // by the function's OID
 	for _, row := range tables["pg_operator"] {
-		if name, code := string(row[1]), string(row[12]); name != "||/" && name != "|/" && name != "@" {
-			operators[code] = name
-		}
+		operators[string(row[12])] = string(row[1])
 	}
 	for _, row := range tables["pg_cast"] {
 		casts[string(row[3])] = true
@@ -52,7 +51,7 @@ var implementing = sync.OnceValue(func() map[string][]*pgfunc.Function {
 		if operator == "" && len(f.Args) != 1 { // the type's modifier is an argument
 			continue
 		}
-		if !slices.ContainsFunc(pgfunc.Lookup(name, 0), func(g *pgfunc.Function) bool {
+		if !slices.ContainsFunc(pgfunc.Lookup(name, feature.Newest), func(g *pgfunc.Function) bool {
 			return slices.Equal(g.Args, f.Args) || len(g.Args) > 0 && g.Args[0] == pgtype.Any // SQLite's time('now')
 		}) {
 			byName[name] = append(byName[name], &f.Function)
@@ -66,6 +65,9 @@ var implementing = sync.OnceValue(func() map[string][]*pgfunc.Function {
 func (r *resolver) implementation(x *call, f *implementation) expr {
 	for i, a := range x.args {
 		want := f.Args[i]
+		if want == pgtype.AnyArray || want == pgtype.AnyElement {
+			continue
+		}
 		if _, literal := a.(*constant); literal && f.operator == "" && a.base().typ.OID == pgtype.Unknown {
 			want = f.Result // int8('5') is a bigint from the beginning
 		}

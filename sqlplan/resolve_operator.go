@@ -24,6 +24,9 @@ func (r *resolver) binary(x *binary) expr {
 	switch x.op {
 	case "=", "<>", "<", ">", "<=", ">=", "IS", "IS NOT":
 		return r.compare(x)
+	case "~<~", "~>~", "~<=~", "~>=~": // all texts are compared by their bytes
+		x.l, x.r, x.op = r.textOperand(x.l, x.r, x.op, x.pos, false), r.textOperand(x.r, x.l, x.op, x.pos, false), strings.Trim(x.op, "~")
+		return r.compare(x)
 	case "+", "-", "*", "/", "%", "^":
 		return r.arithmetic(x)
 	case "||":

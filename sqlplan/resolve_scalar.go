@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/internal/errcode"
+	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/sqlplan/pgfunc"
 	"github.com/quorate/quorate/sqlplan/pgtype"
 )
@@ -77,9 +78,52 @@ func (r *resolver) adaptArguments(x *call) {
 				x.args[i] = r.binary(&binary{node: node{pos: x.pos}, op: "+", l: x.args[i-1], r: x.args[i]})
 			}
 		}
+	case x.name == "string_agg" && len(x.args) == 2 && x.args[0].base().typ.OID == pgtype.Bytea && !notNull(x.args[1]):
+		empty := &constant{node: node{x.pos, pgtype.Of(pgtype.Bytea)}, val: value.BlobBytes(nil)}
+		x.args[1] = r.unifyCall(&call{node: x.node, name: "coalesce", args: []expr{x.args[1], empty}})
+	case seesBlanks[x.name] && r.stored == "":
+		for i, a := range x.args {
+			if i > 0 || x.name != "format" && x.name != "concat_ws" {
+				x.args[i] = padded(a)
+			}
+		}
 	case x.name == "substring" && len(x.args) == 3 && unknownParams(x.args[1:]): // as in version 0.1.0, they are no pattern
 		x.args[1] = r.coerce(x.args[1], pgtype.Of(pgtype.Int4), implicit)
 	}
+}
+
+// seesBlanks are the functions for which the blanks at the end of a character(n) count.
+var seesBlanks = words("octet_length", "concat", "concat_ws", "format", "to_json", "to_jsonb", "json_agg", "jsonb_agg",
+	"json_build_object", "jsonb_build_object", "json_build_array", "jsonb_build_array")
+
+// padded returns a character(n) as a text with its blanks, and other expressions as they are.
+func padded(e expr) expr {
+	at := e.base()
+	if n, ok := at.typ.Length(); ok && at.typ.OID == pgtype.BPChar {
+		return &emitCall{node: node{at.pos, pgtype.Of(pgtype.Text)}, name: "q_rpad", args: []expr{e, integer(at.pos, int64(n))}}
+	}
+	return e
+}
+
+// withoutModifier returns e with a type that has no modifier, unless its values need that to be shown.
+func (r *resolver) withoutModifier(e expr) expr {
+	if t := &e.base().typ; scalar(t.OID) != pgtype.BPChar && !pgtype.HasRows(t.OID) && r.hasDecimals() {
+		t.Mod = -1
+	}
+	return e
+}
+
+// extremeType returns the type of min() and max().
+func extremeType(t pgtype.Type) pgtype.Type {
+	switch t.OID {
+	case pgtype.Varchar, pgtype.Name:
+		return pgtype.Of(pgtype.Text)
+	case pgtype.CIDR:
+		return pgtype.Of(pgtype.Inet)
+	case pgtype.BPChar:
+		return t
+	}
+	return pgtype.Of(t.OID)
 }
 
 // spread completes the call e of a built-in function whose last argument follows VARIADIC. A negative object id tells the function

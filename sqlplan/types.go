@@ -179,6 +179,9 @@ func (r *resolver) coerce(e expr, to pgtype.Type, c pgtype.CastContext) expr {
 	if from.OID == to.OID && to.Mod < 0 && n.typ.OID == to.OID {
 		return e // keeps its modifier
 	}
+	if c == explicit && r.own == 0 && isInteger(from.OID) && to.OID == pgtype.OID && r.hasTimes() { // a negative number wraps around
+		return r.castCall(e, from, to, c)
+	}
 	widened := isInteger(scalar(from.OID)) && scalar(to.OID) == pgtype.Numeric
 	if widened && r.hasDecimals() && to == pgtype.Of(pgtype.Numeric) {
 		return toDecimal(e)
@@ -248,7 +251,7 @@ func (r *resolver) castCall(e expr, from, to pgtype.Type, c pgtype.CastContext) 
 	}
 	call := &emitCall{node: node{pos, to}, name: pgfunc.CastName(pgtype.StoredAs(to.OID), c != assigned)}
 	call.args = []expr{e, integer(pos, int64(from.OID))}
-	if isCorrectedCast(scalar(from.OID), to.OID) {
+	if isCorrectedCast(scalar(from.OID), to.OID) || pgtype.ElementOf(from.OID) != 0 && to.Mod >= 0 {
 		call.name = r.timeFunction(call.name)
 	}
 	zone, style := needsZone(from.OID, to.OID), r.castStyle(pos, from.OID, to.OID)

@@ -4,19 +4,29 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
 // Answer is what a server says to a statement, in a form that can be compared and stored.
 type Answer struct {
-	Code    string   // SQLSTATE, "" if the statement has succeeded
-	Message string   // of the error; it is not compared
-	Columns []string // name and type of each column
-	Rows    []string
+	Code    string // SQLSTATE, "" if the statement has succeeded
+	Message string // of the error; it is not compared
+	Columns []Column
+	Rows    [][]string // values in quotes, or NULL
 }
+
+// Column describes a column of an answer.
+type Column struct {
+	Name     string
+	Type     uint32
+	Modifier int32
+}
+
+// timedOut is the SQLSTATE for statement_timeout.
+const timedOut = "57014"
 
 // notSupported is the SQLSTATE with which Quorate refuses what it does not have.
 const notSupported = "0A000"
@@ -30,7 +40,12 @@ func Ask(ctx context.Context, c *pgconn.PgConn, sql string, parameters ...string
 	for i, p := range parameters {
 		values[i] = []byte(p)
 	}
-	result := c.ExecParams(ctx, sql, values, nil, nil, nil).Read()
+	// The description of a portal would depend on which constants PostgreSQL has folded.
+	described, err := c.Prepare(ctx, "", sql, nil)
+	result := &pgconn.Result{Err: err}
+	if err == nil {
+		result = c.ExecPrepared(ctx, "", values, nil, nil).Read()
+	}
 	a := &Answer{}
 	var refused *pgconn.PgError
 	if errors.As(result.Err, &refused) {
@@ -40,25 +55,17 @@ func Ask(ctx context.Context, c *pgconn.PgConn, sql string, parameters ...string
 	if result.Err != nil {
 		return nil, fmt.Errorf("%s: %w", sql, result.Err)
 	}
-	for _, f := range result.FieldDescriptions {
-		a.Columns = append(a.Columns, f.Name+" "+strconv.Itoa(int(f.DataTypeOID))+" "+strconv.Itoa(int(f.TypeModifier)))
+	for _, f := range described.Fields {
+		a.Columns = append(a.Columns, Column{f.Name, f.DataTypeOID, f.TypeModifier})
 	}
 	for _, row := range result.Rows {
-		var b strings.Builder
+		texts := make([]string, len(row))
 		for i, v := range row {
-			if i > 0 {
-				b.WriteString(" | ")
-			}
-			switch {
-			case v == nil:
-				b.WriteString("NULL")
-			case string(v) == "-0":
-				b.WriteString(`"0"`) // SQLite has no negative zero
-			default:
-				b.WriteString(strconv.Quote(string(v)))
+			if texts[i] = strconv.Quote(string(v)); v == nil {
+				texts[i] = "NULL"
 			}
 		}
-		a.Rows = append(a.Rows, b.String())
+		a.Rows = append(a.Rows, texts)
 	}
 	return a, nil
 }
@@ -68,7 +75,7 @@ func (a *Answer) Refused() bool { return a.Code == notSupported }
 
 // Equal reports whether the answers are the same but for the text of an error.
 func (a *Answer) Equal(b *Answer) bool {
-	return a.Code == b.Code && strings.Join(a.Columns, "\n") == strings.Join(b.Columns, "\n") && strings.Join(a.Rows, "\n") == strings.Join(b.Rows, "\n")
+	return a.Code == b.Code && slices.Equal(a.Columns, b.Columns) && slices.EqualFunc(a.Rows, b.Rows, slices.Equal)
 }
 
 // String returns the answer in one line.
@@ -76,5 +83,5 @@ func (a *Answer) String() string {
 	if a.Code != "" {
 		return a.Code + " " + a.Message
 	}
-	return fmt.Sprintf("%s: %.1000s", strings.Join(a.Columns, ", "), strings.Join(a.Rows, "; "))
+	return fmt.Sprintf("%v: %.1000s", a.Columns, a.Rows)
 }

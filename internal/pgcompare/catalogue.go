@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -35,7 +36,7 @@ const changing = `^(pg_(?!size)|inet_(client|server)|has_|current_|session_user|
 // aggregate, and whether it can be compared. It leaves out the functions that only serve types, indexes and aggregates.
 const listSignatures = `
 select 'function', p.oid::regprocedure::text, '"' || proname || '"(' || substr(repeat(', ?', pronargs), 3) || ')', proargtypes::text, prorettype, prokind = 'a',
-	prokind <> 'w' and provolatile <> 'v' and proname !~ '` + changing + `' and (proname <> 'age' or pronargs = 2) and not proretset
+	prokind <> 'w' and provolatile <> 'v' and proname !~ '` + changing + `' and (proname <> 'age' or pronargs = 2) and not proretset and provariadic in (0, 2276)
 	and p.oid not in (select aggfnoid from pg_aggregate where aggkind <> 'n')
 from pg_proc p
 where pronamespace = 11 and not (proargtypes::oid[] || prorettype) && '{internal,cstring,trigger}'::regtype[]::oid[]
@@ -100,6 +101,9 @@ func supported(ctx context.Context, quorate *pgconn.PgConn, all []signature) (*s
 			return nil, err
 		case a.Code != "" && !isDataError(a):
 		case s.aggregate:
+			if len(s.args) > 0 {
+				s.parts = append(slices.Clone(s.parts[:len(s.args)]), " order by id)")
+			}
 			found.aggregates = append(found.aggregates, s)
 		default:
 			found.scalars[s.result] = append(found.scalars[s.result], s)

@@ -2,39 +2,54 @@ package pgcompare
 
 import (
 	"context"
+	"math"
+	"regexp"
+	"strconv"
 	"strings"
+
+	"github.com/quorate/quorate/sqlplan/pgnum"
+	"github.com/quorate/quorate/sqlplan/pgtype"
 )
 
-// excused reports whether a difference is one that we accept (docs/reference/sql.md, "Numbers"):
-//
-//   - An operand fails in both. Whether an operand is evaluated at all, and which first, is not defined.
-//   - Both fail, one because of a value and one because of a type.
-//   - PostgreSQL finds a call with an untyped literal ambiguous, and Quorate chooses a function.
-//   - Quorate compares values of type json, and has max(uuid).
-//   - A number of an expression is beyond its type, but is neither stored nor returned.
+// The differences that we accept are in this file and in docs/internals/testing.md.
+var (
+	// lenient matches PostgreSQL's errors for statements that Quorate answers.
+	lenient = regexp.MustCompile(`is not unique|could not determine polymorphic|operator for type json|function (min|max)\(.*\) does not exist|^(integer|smallint) out of range`)
+	// ofSQLite matches calls that can mean a function of SQLite.
+	ofSQLite = regexp.MustCompile(`"(time|char)"\(|"date"\('[^']*'\)`)
+	// choosing matches what returns any one of equal values.
+	choosing = regexp.MustCompile(`union|distinct|"(min|max)"|greatest|least|_larger|_smaller`)
+	// floatTotal matches the aggregates that SQLite calculates with more bits.
+	floatTotal = regexp.MustCompile(`"(sum|avg)"`)
+)
+
+// excused reports whether a difference is one that we accept.
 func (c *Comparison) excused(ctx context.Context, d *Difference, s statement) (bool, error) {
+	ours, theirs := d.Quorate, d.Postgres
 	switch {
-	case d.Postgres.Code == "42725",
-		strings.Contains(d.Postgres.Message, "equality operator for type json"), strings.HasSuffix(d.Postgres.Message, "(uuid) does not exist"),
-		isDataError(d.Quorate) && d.Postgres.Code != "" && !isDataError(d.Postgres),
-		isDataError(d.Postgres) && d.Quorate.Code != "" && !isDataError(d.Quorate),
-		(d.Postgres.Message == "integer out of range" || d.Postgres.Message == "smallint out of range") && d.Quorate.Code == "":
+	case ours.close(theirs, choosing.MatchString(d.Statement)), lenient.MatchString(theirs.Message), ofSQLite.MatchString(d.Statement),
+		theirs.Code == timedOut, theirs.Code == overLimit,
+		floatTotal.MatchString(d.Statement) && theirs.Message == "value out of range: overflow",
+		strings.HasPrefix(ours.Message, "time zone "),                                                           // PostgreSQL takes many texts for rules of POSIX
+		ours.Code != "" && theirs.Code != "" && isDataError(ours) != isDataError(theirs) && ours.Code[0] != 'X': // a value and a type are wrong
 		return true, nil
 	}
-	if !isDataError(d.Postgres) && !isDataError(d.Quorate) {
-		return false, nil
-	}
-	for _, operand := range s.expression.operands() {
+	// Whether an operand is evaluated at all, and which first, is not defined. A small difference in one can cause a large one.
+	for _, operand := range append(s.expression.operands(), s.expression) {
 		sql := statement{"select ", " from v", operand}.String()
-		ours, err := Ask(ctx, c.Quorate, sql)
+		a, err := Ask(ctx, c.Quorate, sql)
 		if err != nil {
 			return false, err
 		}
-		theirs, err := Ask(ctx, c.Postgres, sql)
+		b, err := Ask(ctx, c.Postgres, sql)
 		if err != nil {
 			return false, err
 		}
-		if isDataError(ours) && isDataError(theirs) {
+		fails := isDataError(b) && (isDataError(a) || a.Refused() || lenient.MatchString(b.Message)) && (isDataError(ours) || isDataError(theirs))
+		if operand == s.expression {
+			fails = fails && !strings.Contains(s.after, "where id") && s.after != ""
+		}
+		if fails || !a.Equal(b) && a.close(b, choosing.MatchString(sql)) {
 			return true, nil
 		}
 	}
@@ -43,3 +58,41 @@ func (c *Comparison) excused(ctx context.Context, d *Difference, s statement) (b
 
 // isDataError reports whether a value was wrong: class 22.
 func isDataError(a *Answer) bool { return strings.HasPrefix(a.Code, "22") }
+
+// close reports whether answers differ only in the last digits of floats, and in the blanks at the end of a character(n) that was
+// calculated. anyScale also allows other zeros at the end of numerics.
+func (a *Answer) close(b *Answer, anyScale bool) bool {
+	if a.Code != b.Code || len(a.Columns) != len(b.Columns) || len(a.Rows) != len(b.Rows) {
+		return false
+	}
+	for i, column := range a.Columns {
+		other := b.Columns[i]
+		if column.Type == pgtype.BPChar && other.Modifier < 0 {
+			column.Modifier = other.Modifier
+		}
+		if column != other {
+			return false
+		}
+		for r := range a.Rows {
+			if !column.close(strings.Trim(a.Rows[r][i], `"`), strings.Trim(b.Rows[r][i], `"`), anyScale) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+func (c Column) close(a, b string, anyScale bool) bool {
+	switch {
+	case a == b:
+		return true
+	case c.Type == pgtype.BPChar && c.Modifier < 0:
+		return strings.TrimRight(a, " ") == strings.TrimRight(b, " ")
+	case c.Type == pgtype.Numeric:
+		return anyScale && pgnum.CompareText([]byte(a), []byte(b)) == 0
+	}
+	tolerance, isFloat := map[uint32]float64{pgtype.Float4: 1e-6, pgtype.Float8: 1e-14}[c.Type]
+	x, errX := strconv.ParseFloat(a, 64)
+	y, errY := strconv.ParseFloat(b, 64)
+	return isFloat && errX == nil && errY == nil && math.Abs(x-y) <= tolerance*min(math.Abs(x), math.Abs(y))
+}

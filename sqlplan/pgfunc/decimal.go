@@ -43,6 +43,10 @@ var decimalFunctions = []entry{
 	{"to_char(float4, text) text = q_format_float4; level1", formatNumber(6)},
 	{"to_char(float8, text) text = q_format_float8; level1", formatNumber(15)},
 	{"to_number(text, text) numeric = q_read_number; level1", readNumber},
+	{"pg_size_pretty(int8) text = q_size_pretty; level1", prettySize},
+	{"pg_size_pretty(numeric) text = q_size_pretty; level1", nil},
+	{"pg_size_bytes(text) int8 = q_size_bytes; level1", sizeInBytes},
+	{"numeric_inc(numeric) numeric = q_decimal_inc; level1", decimal1(pgnum.Int(1).Add)},
 	{"width_bucket(numeric, numeric, numeric, int4) int4 = q_bucket; level1", bucket},
 	{"width_bucket(float8, float8, float8, int4) int4 = q_bucket; level1", nil},
 

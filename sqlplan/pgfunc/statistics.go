@@ -1,7 +1,10 @@
 package pgfunc
 
 import (
+	"cmp"
 	"math"
+	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/sqlplan/pgnum"
@@ -42,6 +45,10 @@ var accumulators = []accumulated{
 	{"bit_and(T) T = q_bit_and", "int2 int4 int8", foldIntegers(func(a, b int64) int64 { return a & b })},
 	{"bit_or(T) T = q_bit_or", "int2 int4 int8", foldIntegers(func(a, b int64) int64 { return a | b })},
 	{"bit_xor(T) T = q_bit_xor", "int2 int4 int8", foldIntegers(func(a, b int64) int64 { return a ^ b })},
+	{"bit_and(T) T = q_all_bits", "bit", foldBits("&")},
+	{"bit_or(T) T = q_any_bits", "bit", foldBits("|")},
+	{"bit_xor(T) T = q_odd_bits", "bit", foldBits("#")},
+	{"string_agg(T, T) T = q_bytea_agg", "bytea", func() Accumulator { return new(joinedBytes) }},
 	{"sum(T) T = q_interval_sum", "interval", foldIntervals(pgtime.Interval.Add, false)},
 	{"avg(T) T = q_interval_avg", "interval", foldIntervals(pgtime.Interval.Add, true)},
 	{"min(T) T = q_interval_min", "interval", foldIntervals(extremeInterval(-1), false)},
@@ -181,7 +188,10 @@ type folded[T any] struct {
 	rows    int64
 }
 
-func (f *folded[T]) Add(_ Context, args []value.Value) error {
+func (f *folded[T]) Add(ctx Context, args []value.Value) error {
+	if err := ctx.Spend(len(args[0].Bytes()) / 4); err != nil {
+		return err
+	}
 	x, err := f.read(args[0])
 	if f.rows++; f.rows > 1 && err == nil {
 		x, err = f.combine(f.state, x)
@@ -206,6 +216,33 @@ func foldIntegers(combine func(a, b int64) int64) func() Accumulator {
 		}
 	}
 }
+
+// foldBits combines bit strings by one of their operators.
+func foldBits(op string) func() Accumulator {
+	return func() Accumulator {
+		operators := pgtype.Defined(pgtype.Bit).Operators
+		code := operators[slices.IndexFunc(operators, func(o pgtype.Operation) bool { return strings.HasPrefix(o.Signature, op) })].Code
+		return &folded[value.Value]{
+			read:    infallible(value.Value.Clone),
+			combine: func(a, b value.Value) (value.Value, error) { return code([]value.Value{a, b}) },
+			write:   func(v value.Value, _ int64) (value.Value, error) { return v, nil },
+		}
+	}
+}
+
+// joinedBytes implements string_agg() of bytea. The planner replaces a separator that is NULL.
+type joinedBytes struct{ value.Value }
+
+func (j *joinedBytes) Add(ctx Context, args []value.Value) error {
+	b := j.Bytes()
+	if !j.IsNull() {
+		b = append(b, args[1].Bytes()...)
+	}
+	j.Value = value.BlobBytes(append(b, args[0].Bytes()...))
+	return cmp.Or(checkSize(len(j.Bytes())), ctx.Spend(len(args[0].Bytes())+len(args[1].Bytes())))
+}
+
+func (j *joinedBytes) Result(Context) (value.Value, error) { return j.Value, nil }
 
 func foldIntervals(combine func(a, b pgtime.Interval) (pgtime.Interval, error), mean bool) func() Accumulator {
 	write := func(iv pgtime.Interval, rows int64) (_ value.Value, err error) {

@@ -381,6 +381,9 @@ func castArray(v value.Value, from, to Type, e *Encoding, explicit bool) (value.
 		if err != nil {
 			return v, err
 		}
+		if IsString(to.OID) && !e.released() {
+			return parseString(to, text, explicit)
+		}
 		return ParseText(to, text, e)
 	}
 	a, err := ReadArray(ElementOf(from.OID), v.Bytes())

@@ -99,7 +99,7 @@ func Cast(v value.Value, from, to Type, e *Encoding, explicit bool) (value.Value
 	if err != nil && from.OID != JSON && from.OID != JSONB {
 		return v, err
 	}
-	if !e.released() && (from.OID == Int4 && (to.OID == OID || to.OID == Char) || from.OID == OID && to.OID == Int4) {
+	if !e.released() && (from.OID == Int4 && (to.OID == OID || to.OID == Char) || from.OID == OID && to.OID == Int4 || from.OID == Int2 && to.OID == OID) {
 		return castSameBits(v.Int(), to.OID)
 	}
 	if IsString(to.OID) {
