@@ -735,6 +735,7 @@ func (r *resolver) createView(s *createView) *Plan {
 		p.query(s.query, false)
 	})
 	plan.creates(rel)
+	r.keepSource(s, rel, plan)
 	if old != nil {
 		return r.replaceView(s.target.pos, old, rel, plan)
 	}

@@ -103,6 +103,9 @@ func (s *Schema) Define(table *Relation, sql string) Definition {
 	case p.accept("table"):
 		p.createTable()
 	case p.accept("view"):
+		if written, ok := s.writtenDefinition(table); ok {
+			return written
+		}
 		p.createView()
 	case p.accept("trigger"):
 		p.createTrigger()

@@ -63,7 +63,7 @@ func (d *shower) call(x *call, as uint32) shown {
 func (d *shower) syntax(x *call, as uint32) (out shown, ok bool) {
 	if op := checkedOperators[x.name]; op != "" && len(x.args) >= 2 {
 		left, right := x.args[0], x.args[1]
-		if c, ok := right.(*call); ok && op == "+" && len(c.args) == 1 && (c.name == "q_interval_neg" || c.name == "q_neg" && x.name == "q_date_add") {
+		if c, ok := right.(*call); ok && op == "+" && len(c.args) == 1 && (pgfunc.Released(c.name) == "q_interval_neg" || c.name == "q_neg" && x.name == "q_date_add") {
 			op, right = "-", c.args[0]
 		}
 		if types, ok := timeOperands[x.name]; ok {

@@ -56,7 +56,7 @@ func (rel *Relation) viewQuery() string {
 
 // viewSQL returns the declaration of a view with another name.
 func (rel *Relation) viewSQL(name string) string {
-	return "CREATE VIEW " + quoteName(name) + " " + rel.columnNames() + " AS " + rel.viewQuery()
+	return "CREATE VIEW " + quoteName(name) + " " + rel.columnNames() + rel.sourceRemark() + " AS " + rel.viewQuery()
 }
 
 // sources returns the relations that a view reads, also through other views. Each comes after its own sources.
@@ -144,8 +144,9 @@ func (r *resolver) renameViewColumn(view *Relation, a *alterAction, add func(*Pl
 }
 
 // storedTokens returns the tokens of a declaration, and two that end it.
-func storedTokens(sql string) (list []token) {
-	l := lexer{src: sql, stored: true}
+func storedTokens(sql string) []token { return allTokens(lexer{src: sql, stored: true}) }
+
+func allTokens(l lexer) (list []token) {
 	for t, err := l.next(); err == nil && t.kind != tokEnd; t, err = l.next() {
 		list = append(list, t)
 	}

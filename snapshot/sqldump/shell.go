@@ -23,7 +23,7 @@ type computedColumn struct {
 
 // forShell translates the definition of an object for sqlite3.
 func forShell(o object, virtual bool, functions isFunction) (out shellText) {
-	sql := statementText(o.sql)
+	sql := withoutCollations(statementText(o.sql))
 	switch {
 	case virtual:
 		out = virtualForShell(o, sql)
@@ -35,8 +35,23 @@ func forShell(o object, virtual bool, functions isFunction) (out shellText) {
 	default:
 		out = programForShell(o, sql, functions)
 	}
+	if sql != statementText(o.sql) && out.sql != "" {
+		out.notes = append(out.notes, o.kind+" "+o.name+" compares some values as texts")
+	}
 	out.sql = shellInput(out.sql, virtual)
 	return out
+}
+
+// withoutCollations removes Quorate's own collations, which sqlite3 refuses.
+func withoutCollations(sql string) string {
+	var edits []sqltext.Edit
+	tokens := sqltext.Tokens(sql)
+	for i := 2; i < len(tokens); i++ {
+		if tokens[i-1].Is("COLLATE") && strings.HasPrefix(tokens[i].Name(), "q_") {
+			edits = append(edits, sqltext.Edit{Start: tokens[i-2].End, End: tokens[i].End})
+		}
+	}
+	return sqltext.Apply(sql, edits)
 }
 
 // programForShell translates a view or a trigger. A function that sqlite3 does not have stays: sqlite3 looks it up when
