@@ -70,9 +70,12 @@ func TestCatalogRuns(t *testing.T) {
 			t.Errorf("%s.%s: %v", r.Schema, r.Name, err)
 		}
 	}
-	examples := map[string]string{"any": "'t'", "anyarray": "ARRAY[1, 2]", "boolean": "true", "text": "'t'", "name": "'t'", "text[]": "ARRAY['a=b']",
+	examples := map[string]string{"any": "'t'", "oidvector": "'23'", "anyarray": "ARRAY[1, 2]", "boolean": "true", "text": "'t'", "name": "'t'", "text[]": "ARRAY['a=b']",
 		"pg_node_tree": `'["a","b"]'`, "aclitem[]": "NULL::aclitem[]", `"char"`: "'r'"}
 	for name, list := range pgcatalog.Functions() {
+		if strings.HasPrefix(name, "_pg_truetyp") { // they take rows
+			continue
+		}
 		for _, function := range list {
 			args := make([]string, len(function.Args))
 			for i, arg := range function.Args {
@@ -86,7 +89,7 @@ func TestCatalogRuns(t *testing.T) {
 			sql := "SELECT * FROM " + name + "(" + strings.Join(args, ", ") + ")"
 			_, err := ask(f, sql)
 			var e *errcode.Error
-			if err != nil && !(errors.As(err, &e) && (strings.Contains(e.Message, `"t"`) || name == "set_config")) { // there is no role t, for example
+			if err != nil && !(errors.As(err, &e) && strings.Contains(e.Message, `"t"`)) { // there is no role t, for example
 				t.Errorf("%s: %v", sql, err)
 			}
 		}

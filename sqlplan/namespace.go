@@ -22,6 +22,8 @@ type Namespace struct {
 	Name string // "": it was dropped
 	// Settings are the defaults for the sessions of a database.
 	Settings map[string]string `json:",omitempty"`
+	// Extensions are those that were created in a schema.
+	Extensions []string `json:",omitempty"`
 }
 
 // The database and the schema that version 0.1.0 has.

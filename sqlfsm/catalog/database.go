@@ -110,6 +110,7 @@ func (f *filler) fillTables(objects []Object) error {
 	if err := f.copyTemplate(); err != nil {
 		return err
 	}
+	f.extensions()
 	f.userTypes()
 	f.readTypes()
 	f.readOperators()

@@ -60,11 +60,11 @@ func TestCapture(t *testing.T) {
 		}
 	}
 	known := "(" + strings.Join(types, ", ") + ")"
-	operators := "(oprleft IN " + known + " OR oprleft = 0) AND oprright IN " + known + " AND oprname IN ('=', '<>', '<', '>', '<=', '>=', '+', '-', '*', '/', '%', '^', '||', '~', '!~', '~*', '!~*', '~~', '!~~', '~~*', '!~~*', '&', '|', '<<', '>>', '->', '->>')"
+	operators := "(oprleft IN " + known + " OR oprleft = 0) AND oprright IN " + known + " AND oprname IN ('=', '<>', '<', '>', '<=', '>=', '+', '-', '*', '/', '%', '^', '||', '~', '!~', '~*', '!~*', '~~', '!~~', '~~*', '!~~*', '&', '|', '<<', '>>', '->', '->>', '#>', '#>>', '#-', '#', '@>', '<@', '&&', '?', '?|', '?&', '<<=', '>>=')"
 	filters := []struct{ relation, where string }{
 		{"pg_am", "true"},
 		{"pg_cast", "castsource IN " + known + " AND casttarget IN " + known},
-		{"pg_collation", "collname IN ('default', 'C', 'POSIX')"},
+		{"pg_collation", "collname IN ('default', 'C', 'POSIX', 'ucs_basic')"},
 		{"pg_depend", "deptype = 'e'"},
 		{"pg_extension", "true"},
 		{"pg_language", "true"},

@@ -128,10 +128,10 @@ CREATE FUNCTION regtypeout(regtype) RETURNS text
 RETURN CASE WHEN $1::oid = 0 THEN '-' ELSE format_type($1::oid, NULL) END;
 
 CREATE FUNCTION format_type(oid, int4) RETURNS text
-RETURN CASE WHEN $1 >= 16384 OR quorate_format_type($1, NULL) = '???' THEN coalesce((
+RETURN CASE WHEN $1 >= 16300 OR quorate_format_type($1, NULL) = '???' THEN coalesce((
     SELECT CASE WHEN pg_type_is_visible(t.oid) THEN '' ELSE regnamespaceout(t.typnamespace::regnamespace) || '.' END
       || quote_ident(coalesce(e.typname, t.typname)) || CASE WHEN e.oid IS NOT NULL THEN '[]' ELSE '' END
-    FROM pg_catalog.pg_type t LEFT JOIN pg_catalog.pg_type e ON e.oid = t.typelem AND t.typlen = -1 WHERE t.oid = $1), '???')
+    FROM pg_catalog.pg_type t LEFT JOIN pg_catalog.pg_type e ON e.oid = t.typelem AND t.typlen = -1 WHERE t.oid = $1), CASE WHEN $1 < 16384 THEN quorate_format_type($1, $2) ELSE '???' END)
   ELSE quorate_format_type($1, $2) END;
 
 CREATE FUNCTION pg_get_userbyid(oid) RETURNS name
@@ -341,9 +341,6 @@ RETURN CASE WHEN $1 IS NOT NULL THEN '' END;
 
 CREATE FUNCTION pg_options_to_table(text[]) RETURNS TABLE (option_name text, option_value text)
 RETURN SELECT split_part(o, '=', 1), substr(o, strpos(o, '=') + 1) FROM unnest($1) o;
-
-CREATE FUNCTION aclexplode(aclitem[]) RETURNS TABLE (grantor oid, grantee oid, privilege_type text, is_grantable boolean)
-RETURN SELECT 0::oid, 0::oid, NULL::text, false WHERE false;
 
 CREATE FUNCTION regexp_split_to_table(text, text) RETURNS SETOF text
 RETURN regexp_split_to_array($1, $2);

@@ -26,3 +26,11 @@ RETURN (SELECT k.n FROM pg_catalog.pg_index i, unnest(i.indkey) WITH ORDINALITY 
 
 CREATE FUNCTION quorate_namespace_name(oid) RETURNS name
 RETURN (SELECT n.nspname FROM pg_catalog.pg_namespace n WHERE n.oid = $1);
+
+-- These two take a row of pg_attribute and one of pg_type.
+
+CREATE FUNCTION _pg_truetypid(any, any) RETURNS oid
+RETURN coalesce(nullif(($2).typbasetype, 0), ($1).atttypid);
+
+CREATE FUNCTION _pg_truetypmod(any, any) RETURNS int4
+RETURN greatest(($2).typtypmod, ($1).atttypmod);

@@ -1,11 +1,15 @@
 package pgfunc
 
 import (
+	"fmt"
 	"regexp"
 	"strconv"
+	"strings"
+	"time"
 
 	"github.com/quorate/quorate/internal/errcode"
 	"github.com/quorate/quorate/internal/value"
+	"github.com/quorate/quorate/sqlplan/pgtime"
 	"github.com/quorate/quorate/sqlplan/pgtype"
 )
 
@@ -17,6 +21,8 @@ const OwnPrefix = "quorate_"
 var catalogFunctions = []entry{
 	{"quorate_format_type(oid, int4) text; null", formatType},
 	{"quorate_type_oid(text) oid", typeOID},
+	{"quorate_zones() _text", zoneNames},
+	{"quorate_zone_state(text) text; volatile", zoneState},
 	{"quorate_oid(text) oid", numericOID},
 	{"quorate_name_part(text, int4) text", namePart},
 	{"quorate_qualify_by(text, text) text", qualify},
@@ -105,14 +111,33 @@ func refuse(_ Context, args []value.Value) (value.Value, error) {
 
 // missing fails because there is no object of a kind with a name.
 func missing(_ Context, args []value.Value) (value.Value, error) {
-	code := errcode.UndefinedObject
+	code, name := errcode.UndefinedObject, args[1].Text()
 	switch args[0].Text() {
 	case "relation":
-		code = errcode.UndefinedTable
+		code, name = errcode.UndefinedTable, strings.Join(splitName(name), ".")
 	case "function":
 		code = errcode.UndefinedFunction
 	case "schema":
 		code = errcode.InvalidSchemaName
 	}
-	return fail(code, "%s \"%s\" does not exist", args[0].Text(), args[1].Text())
+	return fail(code, "%s \"%s\" does not exist", args[0].Text(), name)
+}
+
+func zoneNames(Context, []value.Value) (value.Value, error) {
+	var names []value.Value
+	for _, name := range pgtime.ZoneNames() {
+		names = append(names, value.String(name))
+	}
+	return pgtype.StoredArray(names), nil
+}
+
+// zoneState returns the current abbreviation of a time zone, its offset in seconds, and whether that is daylight saving time.
+func zoneState(ctx Context, args []value.Value) (value.Value, error) {
+	location, err := pgtime.LoadLocation(args[0].Text())
+	if err != nil {
+		return value.Value{}, err
+	}
+	now := time.UnixMicro(ctx.NowMicros()).In(location)
+	abbreviation, offset := now.Zone()
+	return value.String(fmt.Sprintf("%s %d %t", abbreviation, offset, now.IsDST())), nil
 }

@@ -5,6 +5,7 @@ import (
 	"bytes"
 	_ "embed" // for zoneinfo.zip
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -37,6 +38,16 @@ func openZones() {
 			zones.files[strings.ToLower(f.Name)] = f
 		}
 	}
+}
+
+// ZoneNames returns the IANA names of all time zones, sorted.
+func ZoneNames() (names []string) {
+	zones.once.Do(openZones)
+	for _, f := range zones.files {
+		names = append(names, f.Name)
+	}
+	slices.Sort(names)
+	return names
 }
 
 // LoadLocation returns the time zone for a value of SET TIME ZONE: an IANA name in any case, hours east of UTC
