@@ -137,7 +137,7 @@ func (c *copyIn) next() (row copiedRow, err error) {
 		if fields[i] == nil {
 			continue
 		}
-		if row.params[i], err = decodeParam(fields[i], column.Type, format, encoding); err != nil {
+		if row.params[i], err = decodeParam(c.p.schema, fields[i], column.Type, format, encoding); err != nil {
 			context := fmt.Sprintf("COPY %s, line %d, column %s", x.Relation, number, column.Name)
 			if !x.Binary {
 				context += `: "` + clipData(fields[i]) + `"`

@@ -364,10 +364,7 @@ func (s *session) decodeParams(message *pgproto3.Bind, st *prepared) ([]value.Va
 		if b == nil {
 			continue
 		}
-		v, err := decodeParam(b, st.params[i], formatOf(message.ParameterFormatCodes, i), &encoding)
-		if err == nil {
-			err = st.schema.CheckLabels(st.params[i].OID, v)
-		}
+		v, err := decodeParam(st.schema, b, st.params[i], formatOf(message.ParameterFormatCodes, i), &encoding)
 		if err != nil {
 			return nil, inParameter(err, i+1)
 		}
@@ -376,7 +373,7 @@ func (s *session) decodeParams(message *pgproto3.Bind, st *prepared) ([]value.Va
 	return params, nil
 }
 
-func decodeParam(b []byte, t pgtype.Type, format formatCode, encoding *pgtype.Encoding) (value.Value, error) {
+func decodeParam(schema *sqlplan.Schema, b []byte, t pgtype.Type, format formatCode, encoding *pgtype.Encoding) (value.Value, error) {
 	switch {
 	case format == pgproto3.TextFormat:
 		if err := pgtype.CheckUTF8(b); err != nil {
@@ -385,12 +382,12 @@ func decodeParam(b []byte, t pgtype.Type, format formatCode, encoding *pgtype.En
 		if t.OID == 0 {
 			return value.TextBytes(b), nil
 		}
-		return pgtype.ParseText(t, b, encoding)
+		return schema.ParseText(t, b, encoding)
 	case t.OID == 0:
 		return value.Value{}, errcode.Newf(errcode.IndeterminateDatatype, "could not determine the data type of a parameter in binary format").
 			WithHint("Send it as text, or write a cast: $1::bigint.")
 	case pgtype.HasBinary(t.OID):
-		v, err := pgtype.ParseBinary(t, b)
+		v, err := schema.ParseBinary(t, b)
 		if err == nil && encoding.Released {
 			if err = pgtype.CheckReleased(t, v); err == nil {
 				return pgtype.Inexact(t.OID, v)

@@ -89,7 +89,7 @@ func (c *connection) userTypes() *sqlplan.UserTypes {
 	return c.schema.types
 }
 
-// Labels implements pgfunc.TypeContext.
+// Labels implements pgfunc.EnumContext.
 func (c *connection) Labels(key string) *pgtype.Labels {
 	if t := c.userTypes().Keyed(key); t != nil {
 		return t.Enum()

@@ -104,13 +104,14 @@ type (
 		x     expr
 		parts []subscriptPart
 	}
-	// changedPart is an array with a new value for an element or a slice: SET column[i] = x.
+	// changedPart is an array, a row or a document with a new value for a part: SET column[i] = x.
 	changedPart struct {
 		node
 		array  expr // resolved
 		column string
 		parts  []subscriptPart
 		x      expr
+		inner  int // see maxInnerParts
 	}
 	// quantified is x op ANY (array), x op ALL (query) and so on, except for what is in.
 	quantified struct {
@@ -205,6 +206,7 @@ type when struct{ cond, then expr }
 type subscriptPart struct {
 	lower, upper expr
 	slice        bool
+	field        string // in an assignment it can also be .field
 }
 
 // The nodes that only the resolver creates.

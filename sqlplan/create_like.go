@@ -91,7 +91,7 @@ func (c *likeCopy) columns() (list []columnDef) {
 		if col.Hidden {
 			continue
 		}
-		d := columnDef{nameAt: nameAt{pos, col.Name}, typ: col.Type.Shown()}
+		d := columnDef{nameAt: nameAt{pos, col.Name}, typ: col.Type.Shown(), domain: col.Domain}
 		if col.NotNull {
 			d.constraints = append(d.constraints, constraint{pos: pos, kind: "NOT NULL"})
 		}

@@ -242,7 +242,7 @@ func (r *resolver) newTable(s *createTable) *newTable {
 			r.needsArrays(d.pos)
 		}
 		r.knowsType(d.pos, d.typ)
-		t.relation.Columns = append(t.relation.Columns, Column{Name: d.name, Hidden: d.name == NoColumn, Type: d.typ})
+		t.relation.Columns = append(t.relation.Columns, Column{Name: d.name, Hidden: d.name == NoColumn, Type: d.typ, Domain: d.domain})
 	}
 	t.primaryKey()
 	r.chooseForms(t.relation, s.columns, s.constraints)
@@ -746,7 +746,7 @@ func (r *resolver) createView(s *createView) *Plan {
 func (p *Plan) creates(rel *Relation) {
 	for _, c := range rel.Columns {
 		if c.Type.OID != 0 {
-			p.Types = append(p.Types, TypeChange{Op: SetType, Relation: rel.Name, Column: c.Name, Type: c.Type})
+			p.Types = append(p.Types, TypeChange{Op: SetType, Relation: rel.Name, Column: c.Name, Type: c.Declared()})
 		}
 	}
 	rel.ReadDeclaration(p.SQL)

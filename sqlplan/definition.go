@@ -416,7 +416,7 @@ func (p *definitionParser) createView() {
 	p.end()
 	if p.err == nil {
 		p.def.Query, p.def.Reads = p.schema.showQuery(q, p.table, p.src[from:p.last])
-		p.def.Query = Text{p.schema.Types.nameTypes(p.def.Query.Plain, SchemaMark), p.schema.Types.nameTypes(p.def.Query.Pretty, SchemaMark)}
+		p.def.Query = Text{p.schema.nameTypes(p.def.Query.Plain, SchemaMark), p.schema.nameTypes(p.def.Query.Pretty, SchemaMark)}
 	} else {
 		text := " " + strings.TrimSpace(p.src[from:]) + ";"
 		p.def.Query = Text{text, text}

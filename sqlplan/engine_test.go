@@ -222,10 +222,7 @@ func (e *engine) args(plan *Plan, d *datadriven.TestData) ([]value.Value, error)
 			if pgtype.ElementOf(t.OID) != 0 {
 				text = strings.ReplaceAll(text, ";", ",") // commas separate the arguments
 			}
-			v, err := pgtype.ParseText(t, []byte(text), &pgtype.Encoding{Released: e.level == feature.Released})
-			if err == nil {
-				err = (&Schema{Types: e.types}).CheckLabels(t.OID, v)
-			}
+			v, err := (&Schema{Types: e.types}).ParseText(t, []byte(text), &pgtype.Encoding{Released: e.level == feature.Released})
 			if err != nil {
 				return nil, err
 			}

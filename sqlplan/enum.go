@@ -2,22 +2,8 @@ package sqlplan
 
 import (
 	"github.com/quorate/quorate/internal/errcode"
-	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/sqlplan/pgtype"
 )
-
-// CheckLabels returns an error if a value of an enum, or an element of an array of enums, is no label. Values of other types are not
-// checked. Package pgtype cannot do that: it does not know the schema.
-func (s *Schema) CheckLabels(oid uint32, v value.Value) error {
-	t := s.Types.Of(oid)
-	if t == nil || t.Kind != EnumType || v.IsNull() {
-		return nil
-	}
-	if pgtype.ElementOf(oid) != 0 {
-		return t.Enum().CheckArray(v)
-	}
-	return t.Enum().Check(v.Bytes())
-}
 
 // castToEnum converts an expression to an enum or an array of enums.
 func (r *resolver) castToEnum(e expr, from, to pgtype.Type, t *UserType, c pgtype.CastContext) expr {

@@ -12,7 +12,7 @@ func (p *parser) arrayType(t pgtype.Type, pos int) pgtype.Type {
 		return t
 	}
 	array := pgtype.ArrayOf(t.OID)
-	if array == 0 {
+	if base, _ := p.types.BaseType(t); pgtype.ArrayOf(base.OID) == 0 {
 		p.unsupported(pos, "an array of %s", formatType(t))
 	}
 	word := p.accept("array")
@@ -99,13 +99,14 @@ func likeOperator(not, fold bool) string {
 	return op
 }
 
-// target reads the name of a column to assign to, and the subscripts of the part of it.
+// target reads the name of a column to assign to, and the subscripts and fields of the part of it.
 func (p *parser) target() (nameAt, []subscriptPart) {
 	n := p.nameAt()
-	if p.isOp(".") {
-		p.unsupported(p.tok.pos, "assignment to a part of a column")
+	parts := p.subscripts()
+	for p.acceptOp(".") {
+		parts = append(append(parts, subscriptPart{field: p.label()}), p.subscripts()...)
 	}
-	return n, p.subscripts()
+	return n, parts
 }
 
 // targets reads a list of them in parentheses. parts is nil if none has subscripts.

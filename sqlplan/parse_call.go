@@ -218,7 +218,7 @@ func (p *parser) specialCall() expr {
 		if p.trigger {
 			return p.raise()
 		}
-	case "xmlelement", "xmlforest", "json_object", "json_array":
+	case "xmlelement", "xmlforest", "json_array":
 		p.unsupported(pos, "%s", strings.ToUpper(word))
 		return &constant{node: node{pos: pos}}
 	}

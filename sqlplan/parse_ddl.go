@@ -172,8 +172,7 @@ func (p *parser) createObject(pos int, replace bool) statement {
 	case p.is("sequence"):
 		return p.createSequence()
 	case p.is("domain"):
-		p.unsupported(p.tok.pos, "CREATE DOMAIN")
-		return nil
+		return p.createDomain()
 	case p.is("type"):
 		return p.createType()
 	case p.is("constraint") && p.peek().is("trigger"):

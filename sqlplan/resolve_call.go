@@ -136,6 +136,13 @@ func (r *resolver) plannerFunction(x *call, sc *scope) (expr, bool) {
 			return constantText(serverVersion, pgtype.Text), true
 		}
 	}
+	if typ, kind := jsonFunction(x.name); x.variadic && len(x.args) == 2 && strings.HasPrefix(kind, "extract_path") {
+		op := map[string]string{"extract_path": "#>", "extract_path_text": "#>>"}[kind]
+		return r.binary(&binary{node: x.node, op: op, l: r.coerce(r.expr(x.args[0], sc), pgtype.Of(typ), implicit), r: r.expr(x.args[1], sc)}), true
+	}
+	if returnsRecord(x) {
+		return r.populate(x, sc), true
+	}
 	if e := r.enumFunction(x, sc); e != nil {
 		return e, true
 	}
@@ -151,8 +158,8 @@ func (r *resolver) plannerFunction(x *call, sc *scope) (expr, bool) {
 		}
 	case "pg_typeof":
 		if len(x.args) == 1 {
-			t := r.expr(x.args[0], sc).base().typ
-			return constantText(r.schema.path.readable(r.schema.Types.nameTypes(operandName(t), "")), pgtype.Text), true
+			t := r.declaredType(r.expr(x.args[0], sc))
+			return constantText(r.schema.path.readable(r.schema.nameTypes(operandName(t), "")), pgtype.Text), true
 		}
 	case "nextval", "setval", "currval", "lastval":
 		if e := r.sequenceFunction(x, sc); e != nil {
@@ -377,6 +384,9 @@ func (r *resolver) applyFunction(x *call, f *pgfunc.Function, sc *scope) expr {
 	if result.OID == pgtype.AnyArray && !f.Aggregate {
 		result = pgtype.Of(r.arrayOf(x.pos, element))
 	}
+	if f.TypeArgs && isJSON(f.Result) {
+		r.shownInJSON(x.args)
+	}
 	for i, a := range x.args {
 		want := argument(f, i)
 		switch want {
@@ -412,6 +422,9 @@ func (r *resolver) applyFunction(x *call, f *pgfunc.Function, sc *scope) expr {
 	x.typ = result
 	if !r.hasDecimals() {
 		x.typ = scaledCall(x)
+	}
+	if f.Aggregate && r.isJSONAggregate(x) {
+		return r.jsonAggregate(x, f, sc)
 	}
 	if x.emit = f.SQLite; x.over != nil {
 		x.emit = pgfunc.WindowName(x.emit)
@@ -568,7 +581,7 @@ func (r *resolver) sortable(e expr) {
 		r.fail(e.base().pos, errcode.UndefinedFunction, "could not identify an ordering operator for type %s", formatType(t)).
 			WithHint("Use an explicit ordering operator or modify the query.")
 	case pgtype.JSONB:
-		r.unsupported(e.base().pos, "sorting by a value of type %s", formatType(t))
+		r.allKnow(e.base().pos, "sorting by a value of type jsonb")
 	}
 }
 

@@ -117,16 +117,17 @@ func (r *resolver) nullKey(pos int, rel *Relation, c *Column) {
 // defaultOf returns the value that DEFAULT stands for.
 func (r *resolver) defaultOf(pos int, item *rangeItem, column int) expr {
 	c := &item.relation.Columns[column]
-	if c.Default == "" {
+	sql := r.schema.Types.defaultSQL(c)
+	if sql == "" {
 		if !c.Identity && item.relation.integerKey() == column {
 			r.nullKey(pos, item.relation, c)
 		}
 		return &constant{node: node{pos, c.Type}}
 	}
-	if parts := zonedParts(c.Default); r.stored == "" && len(parts) > 1 {
+	if parts := zonedParts(sql); r.stored == "" && len(parts) > 1 {
 		return &insertion{node: node{pos, c.Type}, parts: parts, x: r.session(pos, TimeZone)}
 	}
-	return &rawSQL{node: node{pos, c.Type}, sql: "(" + c.Default + ")"}
+	return &rawSQL{node: node{pos, c.Type}, sql: "(" + sql + ")"}
 }
 
 func (r *resolver) insert(s *insertStatement) []outColumn {
@@ -343,7 +344,7 @@ func (r *resolver) missingKey(s *insertStatement, item *rangeItem, columns []int
 		return
 	}
 	c := &item.relation.Columns[key]
-	if !c.Identity && c.Default == "" && !slices.Contains(columns, key) {
+	if !c.Identity && r.schema.Types.defaultSQL(c) == "" && !slices.Contains(columns, key) {
 		r.nullKey(s.target.pos, item.relation, c)
 	}
 }

@@ -575,17 +575,20 @@ func unknownParams(list []expr) bool {
 }
 
 func (r *resolver) cast(x *cast, sc *scope) expr {
+	if base, domain := r.schema.Types.BaseType(x.to); domain != 0 {
+		return r.schema.Types.checked(r.cast(&cast{node: x.node, x: x.x, to: base}, sc), domain)
+	}
 	if element := pgtype.ElementOf(x.to.OID); element != 0 {
 		r.needsArrays(x.pos)
 		if list, ok := x.x.(*arrayList); ok {
-			return r.arrayValue(list, pgtype.Of(element), sc)
+			return r.arrayValue(list, elementOf(x.to), sc)
 		}
 	}
 	inner := r.expr(x.x, sc)
 	if r.err != nil || !r.knowsType(x.pos, x.to) {
 		return x
 	}
-	if pgtype.HasRows(x.to.OID) || pgtype.HasRows(inner.base().typ.OID) {
+	if isCompound(x.to.OID) || isCompound(inner.base().typ.OID) {
 		return r.coerceRow(inner, x.to, explicit)
 	}
 	if pgtype.IsReg(x.to.OID) {

@@ -228,7 +228,7 @@ func (r *resolver) functionRef(x *functionRef, sc *scope) fromItem {
 		return item
 	}
 	beside := lateral(sc)
-	if x.ordinality || x.more != nil || x.call.definition != nil {
+	if x.ordinality || x.more != nil || x.call.definition != nil || returnsRecord(x.call) {
 		return r.setInFrom(x, alias, r.allParts(x, beside), sc)
 	}
 	parts, lists, ok := r.setParts(x.call, beside, true)

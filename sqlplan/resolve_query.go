@@ -180,7 +180,7 @@ func (r *resolver) items(list *[]selectItem, sc *scope) []outColumn {
 		name := item.alias
 		if name == "" {
 			name, _ = figureName(item.x)
-			name = r.schema.Types.columnName(name)
+			name = r.schema.columnName(name)
 		}
 		written := item.x
 		item.x = r.expr(item.x, sc)

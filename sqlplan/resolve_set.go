@@ -67,6 +67,9 @@ func (r *resolver) setParts(c *call, sc *scope, stream bool) (parts []setPart, l
 		list := r.call(&call{node: c.node, name: "quorate_matches", own: true, args: c.args}, sc)
 		return []setPart{{typ: list.base().typ, array: list, column: -1}}, nil, true
 	}
+	if parts, ok := r.jsonParts(c, sc); ok {
+		return parts, nil, true
+	}
 	if name := arraySets[c.name]; name != "" {
 		r.needsArrays(c.pos)
 		array := r.call(&call{node: c.node, name: name, args: c.args}, sc)

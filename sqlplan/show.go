@@ -66,7 +66,7 @@ func (s *Schema) showExpression(e expr, table *Relation, typ pgtype.Type, text s
 	if plain.failed || pretty.failed {
 		return Text{"(" + text + ")", text}
 	}
-	return Text{s.Types.nameTypes(finish(a), SchemaMark), s.Types.nameTypes(finish(b), SchemaMark)}
+	return Text{s.nameTypes(finish(a), SchemaMark), s.nameTypes(finish(b), SchemaMark)}
 }
 
 // line begins a new line, whose indentation is plus blanks more than the level. before and after change the level.

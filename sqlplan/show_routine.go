@@ -28,7 +28,7 @@ func (s *Schema) declaredText(d DeclaredType) string {
 	case d.Table != "":
 		return Qualified(d.Table)
 	}
-	return s.Types.nameTypes(formatType(s.TypeOf(d, 0)), SchemaMark)
+	return s.nameTypes(formatType(s.TypeOf(d, 0)), SchemaMark)
 }
 
 // Signature returns the name of a routine with its input types, for a message.

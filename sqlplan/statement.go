@@ -45,14 +45,15 @@ func (s *Schema) Plan(text string, o Options) (*Plan, error) {
 	}
 	p.end()
 	if p.err != nil {
-		return nil, s.Namespaces.Readable(s.Types.named(p.err), o.Path)
+		return nil, s.Namespaces.Readable(s.named(p.err), o.Path)
 	}
 	r := &resolver{options: o, schema: s, src: text, zone: o.TimeZone, style: o.Style, loading: o.Loading, write: p.changes}
 	for _, oid := range o.ParamTypes {
 		if oid == pgtype.Unknown {
 			oid = 0
 		}
-		r.params = append(r.params, pgtype.Of(oid))
+		base, _ := s.Types.BaseType(pgtype.Of(oid))
+		r.params = append(r.params, pgtype.Of(base.OID))
 	}
 	if o.Variables != nil && o.Variables.Assign {
 		r.assignPart(statement)
@@ -66,7 +67,7 @@ func (s *Schema) Plan(text string, o Options) (*Plan, error) {
 		r.checkNameCase(plan)
 	}
 	if r.err != nil {
-		return nil, s.Namespaces.Readable(s.Types.named(r.err), o.Path)
+		return nil, s.Namespaces.Readable(s.named(r.err), o.Path)
 	}
 	plan.Source = source
 	plan.Database = s.path.database
@@ -88,7 +89,7 @@ func (s *Schema) Plan(text string, o Options) (*Plan, error) {
 // parser returns a parser that knows the types of the schema.
 func (s *Schema) parser(text string) *parser {
 	p := newParser(text)
-	p.types, p.path = s.Types, s.path
+	p.types, p.tables, p.path = s.Types, s, s.path
 	return p
 }
 

@@ -153,7 +153,7 @@ func (r *resolver) coerce(e expr, to pgtype.Type, c pgtype.CastContext) expr {
 	if !r.knowsType(n.pos, to) || !r.knowsType(n.pos, n.typ) {
 		return e
 	}
-	if pgtype.HasRows(to.OID) || pgtype.HasRows(n.typ.OID) {
+	if isCompound(to.OID) || isCompound(n.typ.OID) {
 		return r.coerceRow(e, to, c)
 	}
 	if n.typ.OID == pgtype.Unknown && r.isShownByName(to.OID) && !r.everywhere() {
@@ -221,7 +221,7 @@ func (r *resolver) checked(to pgtype.Type, c pgtype.CastContext) bool {
 // castCall returns a call of pgfunc's q_cast_T or q_assign_T.
 func (r *resolver) castCall(e expr, from, to pgtype.Type, c pgtype.CastContext) expr {
 	pos := e.base().pos
-	if pgtype.HasRows(to.OID) {
+	if isCompound(to.OID) {
 		return r.convertCall(e, to, c)
 	}
 	if t := r.schema.Types.Of(to.OID); t != nil {
@@ -333,8 +333,8 @@ func (r *resolver) convertConstant(x *constant, to pgtype.Type, c pgtype.CastCon
 	if errors.Is(err, pgtime.ErrNow) {
 		return r.currentWord(x, to)
 	}
-	if err == nil {
-		err = r.schema.CheckLabels(to.OID, v)
+	if err == nil && pgtype.IsUserDefined(to.OID) {
+		err = r.describe(to).Check(v, r.schema.Types.checkLabel)
 	}
 	if err != nil {
 		r.failWith(x.pos, asError(err))

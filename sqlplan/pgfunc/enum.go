@@ -8,10 +8,15 @@ import (
 	"github.com/quorate/quorate/sqlplan/pgtype"
 )
 
-// TypeContext is a Context that knows the user-defined types. Definitions name them by keys (sqlplan.UserType).
-type TypeContext interface {
-	// Labels and EnumLabels return the labels of an enum, nil if there is none.
+// EnumContext is a Context that knows the enums by the keys by which definitions name them (sqlplan.UserType). It returns nil for an
+// unknown key.
+type EnumContext interface {
 	Labels(key string) *pgtype.Labels
+}
+
+// TypeContext is a Context that also knows the types that are made of others.
+type TypeContext interface {
+	// EnumLabels returns the labels of an enum, nil if there is none.
 	EnumLabels(oid uint32) *pgtype.Labels
 	// CheckKeyed returns an error if a value is none of an enum or a domain.
 	CheckKeyed(key string, v value.Value) error
@@ -22,7 +27,6 @@ type TypeContext interface {
 // noTypes is the TypeContext of a database without user-defined types.
 type noTypes struct{}
 
-func (noTypes) Labels(string) *pgtype.Labels                { return nil }
 func (noTypes) EnumLabels(uint32) *pgtype.Labels            { return nil }
 func (noTypes) CheckKeyed(key string, _ value.Value) error  { return errNoType(key) }
 func (noTypes) CheckValue(name string, _ value.Value) error { return errNoType(name) }
@@ -60,8 +64,10 @@ func EnumCollation(key string) string { return enumOrder + key }
 func EnumOf(collation string) (key string, ok bool) { return strings.CutPrefix(collation, enumOrder) }
 
 func labelsOf(ctx Context, key value.Value) (*pgtype.Labels, error) {
-	if l := typesOf(ctx).Labels(key.Text()); l != nil {
-		return l, nil
+	if c, ok := ctx.(EnumContext); ok {
+		if l := c.Labels(key.Text()); l != nil {
+			return l, nil
+		}
 	}
 	return nil, errNoType(key.Text())
 }

@@ -1,6 +1,8 @@
 package pgfunc
 
 import (
+	"slices"
+
 	"github.com/quorate/quorate/internal/errcode"
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/sqlplan/pgjson"
@@ -9,7 +11,7 @@ import (
 
 // Functions that read and change documents, among them those of the operators (manual, tables 9.45 to 9.48). The planner
 // replaces the operators by these functions.
-var documentFunctions = []entry{
+var documentFunctions = slices.Concat(jsonSetFunctions, jsonPathFunctions, []entry{
 	{"json_object_field(json, text) json = q_json_field; level1", jsonPart(jsonField)},
 	{"json_object_field_text(json, text) text = q_json_field_text; level1", jsonPartText(jsonField)},
 	{"json_array_element(json, int4) json = q_json_element; level1", jsonPart(jsonElement)},
@@ -66,7 +68,7 @@ var documentFunctions = []entry{
 	{"jsonb_insert(jsonb, _text, jsonb) jsonb = q_jsonb_insert; level1", jsonbInsert},
 	{"jsonb_insert(jsonb, _text, jsonb, bool) jsonb = q_jsonb_insert; level1", jsonbInsert},
 	{"quorate_jsonb_assign(jsonb, _text, jsonb, bool) jsonb = q_jsonb_assign; null level1", jsonbAssign},
-}
+})
 
 // documentBytes is the number of bytes of a document that are read in the time of one step.
 const documentBytes = 16
