@@ -64,6 +64,10 @@ func (r *resolver) call(x *call, sc *scope) expr {
 			return r.coerce(x.args[0], to, explicit)
 		}
 	}
+	if x.name == "date" && len(x.args) == 1 && timeRank(x.args[0].base().typ.OID) > 0 && r.hasTimes() && r.stored == "" { // SQLite's knows no time zone
+		return r.coerce(x.args[0], pgtype.Of(pgtype.Date), explicit)
+	}
+	r.adaptArguments(x)
 	f := r.overload(x, candidates)
 	if f == nil {
 		return x
@@ -80,6 +84,9 @@ func (r *resolver) call(x *call, sc *scope) expr {
 	if own := implementations[f]; own != nil {
 		r.aggregateClauses(x, f, sc)
 		return r.implementation(x, own)
+	}
+	if x.variadic {
+		return r.spread(r.applyFunction(x, f, sc), x, f)
 	}
 	return r.atLevel(r.applyFunction(x, f, sc), f)
 }
@@ -187,7 +194,9 @@ func (r *resolver) unifyCall(x *call) expr {
 			r.unsupported(x.pos, "NULLIF of %s", formatType(t))
 		}
 		x.args = pair
-		x.typ = pair[0].base().typ
+		if x.typ = pair[0].base().typ; x.typ.OID == pgtype.CIDR {
+			x.typ.OID = pgtype.Inet
+		}
 		x.emit = "nullif"
 		return x
 	}
@@ -343,6 +352,8 @@ func (r *resolver) match(f *pgfunc.Function, x *call) int {
 			score += 16
 		case want == pgtype.Any:
 			score += 2
+		case want == pgtype.Interval && (f.Name == "min" || f.Name == "max"), want == pgtype.Char && isText(have) && f.Name == "int4":
+			return -1
 		case have == pgtype.Unknown:
 			score += 4
 			switch {
@@ -416,8 +427,8 @@ func (r *resolver) applyFunction(x *call, f *pgfunc.Function, sc *scope) expr {
 			result = pgtype.Of(x.args[i].base().typ.OID)
 		}
 	}
-	if (x.name == "min" || x.name == "max") && result.OID == pgtype.Varchar {
-		result = pgtype.Of(pgtype.Text)
+	if x.name == "min" || x.name == "max" {
+		result = extremeType(x.args[0].base().typ)
 	}
 	x.typ = result
 	if !r.hasDecimals() {

@@ -209,7 +209,7 @@ func (r *resolver) prefix(x *unary) expr {
 		return &emitCall{node: node{x.pos, x.typ}, name: "q_neg", args: []expr{x.x}}
 	}
 	if x.op == "+" {
-		return x.x
+		return r.withoutModifier(x.x)
 	}
 	return x
 }
@@ -348,8 +348,8 @@ func (r *resolver) textOperand(e, other expr, op string, pos int, left bool) exp
 		}
 		r.noOperator(pos, op, l, rt)
 	}
-	if n, ok := t.Length(); ok && t.OID == pgtype.BPChar && left { // trailing blanks are significant here
-		return &emitCall{node: node{e.base().pos, pgtype.Of(pgtype.Text)}, name: "q_rpad", args: []expr{e, integer(pos, int64(n))}}
+	if left {
+		return padded(e)
 	}
 	return e
 }
@@ -605,6 +605,12 @@ func (r *resolver) cast(x *cast, sc *scope) expr {
 		if x.to.Mod < 0 && inner.base().typ.OID == x.to.OID {
 			return inner
 		}
+	}
+	if x.to == pgtype.Of(inner.base().typ.OID) {
+		inner = r.withoutModifier(inner)
+	}
+	if x.to.OID == pgtype.Bytea {
+		inner = padded(inner)
 	}
 	if c, ok := inner.(*constant); ok {
 		return r.convertConstant(c, x.to, explicit)

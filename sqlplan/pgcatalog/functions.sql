@@ -351,16 +351,6 @@ RETURN SELECT a.x, a.n FROM unnest($1) WITH ORDINALITY a(x, n);
 CREATE FUNCTION pg_partition_tree(regclass) RETURNS TABLE (relid regclass, parentrelid regclass, isleaf boolean, level int4)
 RETURN SELECT 0::regclass, 0::regclass, true, 0 WHERE false;
 
-CREATE FUNCTION pg_size_pretty(numeric) RETURNS text
-RETURN pg_size_pretty($1::int8);
-
-CREATE FUNCTION pg_size_pretty(int8) RETURNS text
-RETURN CASE WHEN abs($1) < 10240 THEN $1::text || ' bytes'
-  WHEN abs($1) < 10485248 THEN (($1 / 512 + sign($1)::int8) / 2)::text || ' kB'
-  WHEN abs($1) < 10736893952 THEN (($1 / 524288 + sign($1)::int8) / 2)::text || ' MB'
-  WHEN abs($1) < 10994579406848 THEN (($1 / 536870912 + sign($1)::int8) / 2)::text || ' GB'
-  ELSE (($1 / 549755813888 + sign($1)::int8) / 2)::text || ' TB' END;
-
 -- Sizes in bytes. Tables and indexes share one file; only its whole size is known.
 
 CREATE FUNCTION pg_relation_size(regclass) RETURNS int8
