@@ -84,7 +84,7 @@ func TestCopy(t *testing.T) {
 	})
 }
 
-func connectTo(t *testing.T, n *Node) *pgconn.PgConn {
+func connectTo(t testing.TB, n *Node) *pgconn.PgConn {
 	conn, err := pgconn.Connect(t.Context(), fmt.Sprintf("postgres://quorate@%s/quorate", n.listeners.sql.Addr()))
 	if err != nil {
 		t.Fatal(err)

@@ -31,6 +31,11 @@ func (n *Node) executeOnce(ctx context.Context, statements []sqlplan.Bound, most
 	}
 	t := begun.(*transaction)
 	defer t.Close()
+	if len(statements) > 1 || !statements[0].Plan.OneRow {
+		if err := t.Refresh(); err != nil {
+			return nil, err
+		}
+	}
 	var results []value.Result
 	version := statements[0].Plan.SchemaVersion
 	for _, b := range statements {

@@ -38,7 +38,6 @@ type transaction struct {
 	snapshot bool   // it never moves to a newer state
 	since    uint64 // see sqlfsm.TransactionID
 	newest   bool   // the running statement has seen what was acknowledged before it
-	fresh    bool   // it has just begun, on the newest state
 	outdated bool   // see repeatOutdated
 	defines  bool   // it has executed DDL on the database
 	// temporary are the session's temporary relations, as of the beginning or of the commit.
@@ -58,8 +57,10 @@ func (n *Node) Begin(ctx context.Context, isolation pgwire.Isolation, temporary 
 	if err := n.checkTransactions(ctx, "interactive transactions"); err != nil {
 		return nil, err
 	}
-	if err := n.CatchUp(ctx); err != nil {
-		return nil, err
+	if isolation > pgwire.ReadCommitted { // otherwise each statement catches up, if its locks are not enough
+		if err := n.CatchUp(ctx); err != nil {
+			return nil, err
+		}
 	}
 	if err := n.service.refusal(false); err != nil {
 		return nil, err
@@ -70,7 +71,7 @@ func (n *Node) Begin(ctx context.Context, isolation pgwire.Isolation, temporary 
 		return nil, err
 	}
 	t.UseSequences(n.changeSequence)
-	return &transaction{Transaction: t, node: n, ctx: ctx, locks: n.beginLocks(ctx), snapshot: isolation > pgwire.ReadCommitted, fresh: true, temporary: relations}, nil
+	return &transaction{Transaction: t, node: n, ctx: ctx, locks: n.beginLocks(ctx), snapshot: isolation > pgwire.ReadCommitted, temporary: relations}, nil
 }
 
 // hasTransactions reports whether all members support transactions.
@@ -121,8 +122,7 @@ func (t *transaction) Refresh() error {
 		t.outdated = !t.snapshot
 		return nil
 	}
-	if t.snapshot || t.fresh {
-		t.fresh = false
+	if t.snapshot {
 		return nil
 	}
 	if err := t.node.CatchUp(t.ctx); err != nil {
@@ -184,7 +184,7 @@ func (t *transaction) execute(b sqlplan.Bound) (value.Result, error) {
 	if t.Nested() {
 		return t.executeNested(b)
 	}
-	t.newest, t.fresh = false, false
+	t.newest = false
 	if b.Rows != nil && !t.snapshot && t.TooOld() { // COPY does not move between its batches
 		if err := t.Transaction.Refresh(); err != nil {
 			return value.Result{}, err
@@ -242,16 +242,18 @@ func (t *transaction) attempt(b sqlplan.Bound) (result value.Result, again bool,
 		if t.outdated {
 			return result, true, t.repeatOutdated(err != nil)
 		}
-		if b.Plan.OneRow && !t.snapshot && !t.newest && (err != nil || t.Met() != 1) {
+		if b.Plan.OneRow && !t.snapshot && !t.newest && (err != nil || !t.MetOneRow()) {
 			// Another row may have the key on the newest state, or triggers have read more.
-			if err == nil {
-				t.Undo()
+			late := t.node.CatchUp(t.ctx)
+			if t.newest = true; late != nil || !t.IsNewest() {
+				if err == nil {
+					t.Undo()
+				}
+				if late != nil {
+					return result, false, late
+				}
+				return result, true, t.Transaction.Refresh()
 			}
-			if err := t.Refresh(); err != nil {
-				return result, false, err
-			}
-			t.newest = true
-			return result, true, nil
 		}
 		if err != nil {
 			numbers := t.BeginNumbers(0) // both may execute the statement again
@@ -366,7 +368,6 @@ var errLockTimeout = errcode.Newf(errcode.LockNotAvailable, "canceling statement
 
 // LockTable implements pgwire.Transaction.
 func (t *transaction) LockTable(x *sqlplan.LockTable) error {
-	t.fresh = false // others may commit while it waits
 	var list []locks.Lock
 	for _, table := range x.Tables {
 		if sqlplan.IsTemporary(table) {

@@ -11,6 +11,9 @@ package raft
 // A follower forwards its reads in numbered batches: one ReadIndex message for all reads since
 // its last Ready. The answer to a batch is also valid for all earlier batches, because their
 // reads were requested before.
+//
+// That message shows what a response to a heartbeat would: the follower was in the leader's term
+// after the reads were requested. So they need no round if the two members are a majority.
 
 // readsMax limits the reads that wait on one member.
 const readsMax = 1 << 16
@@ -105,7 +108,21 @@ func (r *Raft) handleReadIndex(m *Message) {
 		r.send(Message{Type: ReadIndexResponse, To: m.From, Request: m.Request, Reject: true})
 		return
 	}
+	if r.log.commit >= r.termStart && r.isMajorityWith(m.From) {
+		r.send(Message{Type: ReadIndexResponse, To: m.From, Request: m.Request, Index: r.log.commit})
+		return
+	}
 	r.reads.waiting = append(r.reads.waiting, leaderRead{m.From, m.Request})
+}
+
+// isMajorityWith reports whether this leader and another member are a majority.
+func (r *Raft) isMajorityWith(id NodeID) bool {
+	return atQuorum(r, 1, func(p *peer) uint64 {
+		if p.id == id {
+			return 1
+		}
+		return 0
+	}) == 1
 }
 
 // forwardReads sends the leader one message for all unsent reads. There is a leader, because

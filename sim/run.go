@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"runtime/debug"
@@ -285,9 +284,8 @@ func (w *World) final() {
 		}
 	}
 	w.checkHistory()
-	newest := slices.MaxFunc(w.nodes, func(a, b *node) int { return cmp.Compare(a.machine.index, b.machine.index) })
 	var err error
-	if w.serializable, err = checkLists(w.history.lists, newest.machine.lists); err != nil {
+	if w.serializable, err = checkLists(w.history.lists, first.machine.lists); err != nil {
 		w.fail("%v", err)
 	}
 }

@@ -178,8 +178,14 @@ func lockText(v value.Value) string {
 	return text
 }
 
-// Met returns how many changes of rows the last statement has caused, with its triggers.
-func (t *Transaction) Met() int { return len(t.w.events) }
+// MetOneRow reports whether the last statement has changed exactly one row, of a table without triggers, which could read others.
+func (t *Transaction) MetOneRow() bool {
+	if len(t.w.events) != 1 {
+		return false
+	}
+	table := t.last.rows.tables[t.w.events[0].table]
+	return table != nil && !table.triggers
+}
 
 // ChangedTables returns the tables in which the last statement has changed rows.
 func (t *Transaction) ChangedTables() (tables []string) {

@@ -1,6 +1,7 @@
 package sqlfsm
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/cespare/xxhash/v2"
@@ -21,6 +22,7 @@ type rowTable struct {
 	quiet      int      // a column without an index or a foreign key, if there is one
 	// autoincrement: SQLite never uses a rowid again (https://sqlite.org/autoinc.html).
 	autoincrement bool
+	triggers      bool
 	unique        [][]int // columns of the unique indexes, and of the primary key
 	references    []reference
 }
@@ -47,6 +49,7 @@ func (x *executor) rowTable(name string) (*rowTable, error) {
 		return nil, errcode.Newf(errcode.UndefinedTable, `relation "%s" does not exist`, name)
 	}
 	t := &rowTable{name: name, definition: x.writer.schema.definition(name), alias: -1}
+	t.triggers = slices.ContainsFunc(x.writer.schema.objects, func(o *object) bool { return o.isTrigger() && o.tableKey == declared.key })
 	withoutRowID, _ := tableOptions(declared.sql)
 	if err := x.describeColumns(t, withoutRowID); err != nil {
 		return nil, err

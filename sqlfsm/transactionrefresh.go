@@ -14,11 +14,14 @@ import (
 func (t *Transaction) Refresh() error {
 	t.reader.mu.Lock()
 	defer t.reader.mu.Unlock()
-	if !t.lost && !t.tooOld() && t.index == t.fsm.applied.Load().index {
+	if !t.lost && !t.tooOld() && t.IsNewest() {
 		return nil
 	}
 	return t.explainWrite(t.remake(true))
 }
+
+// IsNewest reports whether the transaction is on the newest state that this node has applied.
+func (t *Transaction) IsNewest() bool { return t.index == t.fsm.applied.Load().index }
 
 // TooOld reports whether so much was written to the database that statements fail until Refresh.
 func (t *Transaction) TooOld() bool {

@@ -353,10 +353,15 @@ func (w *writtenPages) write(page uint32, b []byte) (err error) {
 	return err
 }
 
+// sparePages is for how many pages the memory is used again. Each rollback writes the pages that the transaction has changed.
+const sparePages = 16
+
 // drop forgets all pages.
 func (w *writtenPages) drop() {
 	clear(w.slots)
-	w.memory = nil
+	if len(w.memory) > sparePages {
+		w.memory = nil
+	}
 	if w.file != nil {
 		w.file.Close()
 		w.file = nil

@@ -248,6 +248,20 @@ var List = []Mutation{
 		New:  "",
 	},
 	{
+		Name: "two-are-a-majority",
+		Rule: "a follower's read needs a round unless that follower and the leader are a majority",
+		File: "raft/readindex.go",
+		Old:  " && r.isMajorityWith(m.From)",
+		New:  "",
+	},
+	{
+		Name: "follower-read-before-own-commit",
+		Rule: "a read that needs no round also waits until the leader has committed an entry of its term",
+		File: "raft/readindex.go",
+		Old:  "r.log.commit >= r.termStart && ",
+		New:  "",
+	},
+	{
 		Name: "question-used-twice",
 		Rule: "each ReadIndex question has its own number, so that a late answer is not taken for another one's",
 		File: "raft/readindex.go",
