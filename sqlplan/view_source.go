@@ -63,8 +63,7 @@ func (r *resolver) keepSource(s *createView, view *Relation, plan *Plan) {
 
 // restores reports whether a shown query makes a view with the same columns.
 func (r *resolver) restores(view *Relation, shown string) bool {
-	p := newParser(strings.TrimSuffix(pgfunc.Qualify(shown, r.schema.qualifiers(nil)), ";"))
-	p.types, p.path = r.schema.Types, r.schema.path
+	p := r.schema.parser(strings.TrimSuffix(pgfunc.Qualify(shown, r.schema.qualifiers(nil)), ";"))
 	q := p.query()
 	if p.end(); p.err != nil || strings.TrimSpace(p.src) == view.viewQuery() && len(view.references) > 0 || strings.Contains(shown, "ifnull(") {
 		return false // the last two are SQLite's SQL
@@ -78,8 +77,7 @@ func (r *resolver) restores(view *Relation, shown string) bool {
 
 // writtenQuery returns the query of CREATE VIEW with marks before the names of users' objects.
 func (r *resolver) writtenQuery(s *createView, view *Relation) string {
-	p := newParser(r.src[s.target.pos:])
-	p.types, p.path = r.schema.Types, r.schema.path
+	p := r.schema.parser(r.src[s.target.pos:])
 	for p.tok.kind != tokEnd && !p.accept("as") {
 		p.advance()
 	}
