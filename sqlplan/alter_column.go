@@ -2,6 +2,7 @@ package sqlplan
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/internal/errcode"
 	"github.com/quorate/quorate/sqlplan/pgfunc"
@@ -51,6 +52,7 @@ func (c *tableChange) changeColumn(a *alterAction, col *Column, d *declaredColum
 }
 
 func (c *tableChange) setDefault(x expr, col *Column, d *declaredColumn) {
+	form := defaultForm(x, col.Type)
 	x = c.r.defaultFor(x, col)
 	if c.r.err != nil || isNullConstant(x) && col.Domain == 0 {
 		return
@@ -59,6 +61,7 @@ func (c *tableChange) setDefault(x expr, col *Column, d *declaredColumn) {
 	d.set("default", c.r.print(func(p *printer) {
 		p.bare = true
 		p.w("DEFAULT ")
+		p.remark(form)
 		p.defaultExpr(x)
 	}))
 }
@@ -105,8 +108,8 @@ func (c *tableChange) changeType(a *alterAction, col *Column, d *declaredColumn)
 	class, collation := col.storage()
 	if d.typ = class; collation != "" {
 		d.set("collate", "COLLATE "+collation)
-	} else if pgfunc.TypeCollation(from.OID) != "" {
-		d.set("collate", "")
+	} else if i := d.find("collate"); i < 0 || strings.HasSuffix(d.parts[i].text, "BINARY") || pgfunc.TypeCollation(from.OID) != "" {
+		d.set("collate", shownCollation(a.column.collation, to))
 	}
 	for d.find(typeCheckName) >= 0 {
 		d.set(typeCheckName, "")

@@ -459,9 +459,10 @@ type onConflict struct {
 }
 
 type indexColumn struct {
-	x     expr
-	desc  bool
-	nulls bool // NULLS FIRST, or DESC NULLS LAST: not the default
+	x                expr
+	desc             bool
+	nulls            bool   // NULLS FIRST, or DESC NULLS LAST: not the default
+	collation, class string // that the catalogues show
 }
 
 // assignment is c = x, or (a, b) = (SELECT …).

@@ -673,14 +673,14 @@ func (p *printer) createIndex(s *createIndex, rel *Relation) {
 		if c.desc {
 			p.w(" DESC")
 		}
+		nulls := ""
 		if c.nulls {
-			p.w("/* ", nullsComment, " */")
+			nulls = nullsComment
 		}
+		p.remark(nulls, "collate="+c.collation, "class="+c.class)
 	})
 	p.w(")")
-	if remark := s.remark(); remark != "" {
-		p.w("/* ", remark, " */")
-	}
+	p.remark(s.remark())
 	switch {
 	case isEmptyMethod(s.method) && s.where != nil:
 		p.w(" WHERE (")

@@ -57,6 +57,9 @@ func (p *printer) column(d *columnDef, c *Column, key *constraint) {
 	class, collation := c.storage()
 	p.w(" ", class)
 	p.collation(collation)
+	if shown := shownCollation(d.collation, c.Type); shown != "" && collation == "" {
+		p.w(" ", shown)
+	}
 	if key != nil {
 		p.constraintName(key)
 		p.w(" PRIMARY KEY")
@@ -101,6 +104,7 @@ func (p *printer) constraint(c *constraint) {
 		p.w("NOT NULL")
 	case "DEFAULT":
 		p.w("DEFAULT ")
+		p.remark(c.remark)
 		p.defaultExpr(c.x)
 	case "GENERATED":
 		p.w("GENERATED ALWAYS AS (")

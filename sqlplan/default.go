@@ -14,14 +14,16 @@ import (
 const zoneFunction = "q_zone"
 
 // zonedParts splits a default at its calls of q_zone(), except in quotes.
-func zonedParts(def string) []string {
+func zonedParts(def string) []string { return splitAtCalls(def, zoneFunction+"()") }
+
+func splitAtCalls(def, call string) []string {
 	var parts []string
 	quotes, start := 0, 0
 	for i := 0; i < len(def); i++ {
 		if def[i] == '\'' {
 			quotes++
 		}
-		if call := zoneFunction + "()"; quotes%2 == 0 && strings.HasPrefix(def[i:], call) {
+		if quotes%2 == 0 && strings.HasPrefix(def[i:], call) {
 			parts = append(parts, def[start:i])
 			start = i + len(call)
 		}
@@ -38,7 +40,7 @@ func (r *resolver) fillDefaults(s *insertStatement, item *rangeItem, columns []i
 	alias := item.relation.RowidAlias()
 	for i := range item.relation.Columns {
 		c := &item.relation.Columns[i]
-		zoned := r.stored == "" && len(zonedParts(c.Default)) > 1
+		zoned := r.stored == "" && (len(zonedParts(c.Default)) > 1 || c.asksSession())
 		numbered := i == alias && c.Default != "" && !c.Identity
 		inherited := r.schema.Types.defaultSQL(c) != c.Default
 		if !zoned && !numbered && !inherited || slices.Contains(columns, i) {

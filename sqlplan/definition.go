@@ -17,8 +17,9 @@ type Text struct{ Plain, Pretty string }
 
 // Definition is what the declaration of a relation or trigger says beyond its columns.
 type Definition struct {
-	Defaults    map[string]Text // by column; for generated columns their expression
-	Serial      bool            // the key was declared as serial
+	Defaults    map[string]Text   // by column; for generated columns their expression
+	Collations  map[string]string // by column, if it is not the default
+	Serial      bool              // the key was declared as serial
 	Constraints []Constraint
 	Index       IndexDefinition
 	Query       Text        // of a view
@@ -61,12 +62,15 @@ type IndexKey struct {
 	Call   bool   // the expression is a call, which needs no parentheses
 	Desc   bool
 	Nulls  bool // NULLS FIRST, or DESC NULLS LAST: not the default
+	// Collation and Class, the operator class, are "" unless they were named.
+	Collation, Class string
 }
 
 // Comments in stored declarations say what SQLite does not distinguish, for those who read the definitions.
 
 // writtenNames are functions that are stored as another one, with their name in a comment after the call.
-var writtenNames = words("current_timestamp", "char_length", "character_length")
+var writtenNames = words("current_timestamp", "char_length", "character_length", "uuid_generate_v4",
+	"clock_timestamp", "statement_timestamp", "transaction_timestamp")
 
 // serialComment follows AUTOINCREMENT if the column was declared as serial and not as an identity column.
 const serialComment = "serial"
@@ -215,7 +219,12 @@ func (p *definitionParser) constraint(column string) {
 		p.defaultValue(column)
 		return
 	case p.accept("collate"):
-		p.label()
+		if name := p.collationName(); name != "" {
+			if p.def.Collations == nil {
+				p.def.Collations = make(map[string]string)
+			}
+			p.def.Collations[column] = name
+		}
 		return
 	case p.accept("generated"), p.is("as"):
 		p.accept("always")
@@ -333,10 +342,15 @@ func (p *definitionParser) columnType(name string) pgtype.Type {
 
 func (p *definitionParser) defaultValue(column string) {
 	from := p.tok.pos
-	typ := p.columnType(column)
+	typ, form := p.columnType(column), p.commentBefore()
 	e := p.prefix()
 	if c, ok := e.(*constant); ok && c.val.IsNull() {
 		return
+	} else if ok && p.schema != nil {
+		if text := p.schema.nameTypes(p.schema.writtenDefault(c.val, typ, form), SchemaMark); text != "" {
+			p.def.Defaults[column] = Text{text, text}
+			return
+		}
 	}
 	p.def.Defaults[column] = p.show(e, from, typ)
 }
@@ -375,7 +389,8 @@ func (p *definitionParser) createIndex() {
 		if key.Desc = p.accept("desc"); !key.Desc {
 			p.accept("asc")
 		}
-		key.Nulls = p.commentBefore() == nullsComment
+		remark := p.commentBefore()
+		key.Nulls, key.Collation, key.Class = strings.HasPrefix(remark, nullsComment), remarked(remark, "collate"), remarked(remark, "class")
 		p.def.Index.Keys = append(p.def.Index.Keys, key)
 		if !p.acceptOp(",") {
 			break

@@ -114,7 +114,7 @@ func (p *parser) alteredColumn(a *alterAction) {
 		a.column.typ = pgtype.Type{Mod: -1}
 		a.column.typ, a.column.domain = p.types.BaseType(p.declaredType())
 		if p.accept("collate") {
-			p.collationName()
+			a.column.collation = p.collationName()
 		}
 		if p.accept("using") {
 			a.x = p.expr()

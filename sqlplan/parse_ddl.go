@@ -91,6 +91,7 @@ type (
 		serial      bool
 		pseudo      bool // serial is its type, not an identity column
 		constraints []constraint
+		collation   string // that the catalogues show
 	}
 	constraint struct {
 		pos      int
@@ -104,6 +105,7 @@ type (
 		ref      *reference
 		options  *sequenceOptions // IDENTITY
 		notValid bool
+		remark   string // of a DEFAULT
 		// deferrable are the words after UNIQUE that say when it is checked.
 		deferrable string
 	}
@@ -287,7 +289,10 @@ func (p *parser) columnDef() columnDef {
 		d.typ, d.domain = p.types.BaseType(p.declaredType())
 	}
 	for p.err == nil && !p.isOp(",") && !p.isOp(")") && p.tok.kind != tokEnd {
-		if c, ok := p.columnConstraint(); ok {
+		if p.accept("collate") {
+			d.collation = p.collationName()
+		} else if c, ok := p.columnConstraint(); ok {
+			c.remark = defaultForm(c.x, d.typ)
 			d.constraints = append(d.constraints, c)
 			d.serial = d.serial || c.serial
 			d.pseudo = d.pseudo || c.pseudo
@@ -333,31 +338,34 @@ func (p *parser) columnConstraint() (c constraint, ok bool) {
 		p.generated(&c)
 	case p.accept("as"): // SQLite's short form of GENERATED ALWAYS AS
 		p.computed(&c)
-	case p.accept("collate"):
-		p.collationName()
-		return c, false
 	default:
 		p.unexpected()
 	}
 	return c, true
 }
 
-// collationName reads the name of a collation. All supported ones compare by code point.
-func (p *parser) collationName() {
-	pos := p.tok.pos
+// collationName reads the name of a collation. All supported ones compare by code point. It returns "" for the default.
+func (p *parser) collationName() string {
+	pos, remark := p.tok.pos, p.commentBefore()
 	name := p.label()
 	if p.acceptOp(".") {
 		name = p.label()
 	}
-	switch name {
-	case "C", "POSIX", "default", "ucs_basic", "binary":
+	if name == "binary" && shownCollations[remark] {
+		return remark
+	}
+	switch {
+	case shownCollations[name]:
+		return name
+	case name == "default", name == "binary":
 	default:
 		if p.stored { // SQLite has others
-			return
+			return ""
 		}
 		p.stop(p.fail(pos, errcode.UndefinedObject, "collation \"%s\" for encoding \"UTF8\" does not exist", name).
 			WithHint(`Text is compared by code point, as with "C".`))
 	}
+	return ""
 }
 
 func (p *parser) checked() expr {

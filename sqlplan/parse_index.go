@@ -70,8 +70,8 @@ func (p *parser) indexMethod(s *createIndex) {
 // isEmptyMethod reports whether indexes with the method contain no rows.
 func isEmptyMethod(method string) bool { return method != "" && method != "hash" }
 
-// indexColumn reads a column or (expression) with its direction. NULLS FIRST and NULLS LAST do not change results. It
-// ignores operator classes: those of btree mean the default comparison.
+// indexColumn reads a column or (expression) with its direction. NULLS FIRST and NULLS LAST do not change results. Nor do
+// operator classes: those of btree mean the default comparison.
 func (p *parser) indexColumn() indexColumn {
 	var c indexColumn
 	if p.isOp("(") {
@@ -82,10 +82,14 @@ func (p *parser) indexColumn() indexColumn {
 		c.x = p.exprAbove(precCollate) // a column or a function call
 	}
 	if p.accept("collate") {
-		p.collationName()
+		c.collation = p.collationName()
 	}
-	if p.tok.kind == tokWord && strings.HasSuffix(p.tok.text, "_ops") {
+	if (p.tok.kind == tokWord || p.tok.kind == tokQuoted) && p.peek().isOp(".") { // the schema of the operator class
 		p.advance()
+		p.advance()
+	}
+	if (p.tok.kind == tokWord || p.tok.kind == tokQuoted && QuoteIdentifier(p.tok.text) == p.tok.text) && strings.HasSuffix(p.tok.text, "_ops") {
+		c.class = p.label()
 		if p.isOp("(") {
 			p.skipParenthesis()
 		}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/errcode"
+	"github.com/quorate/quorate/internal/feature"
 	"github.com/quorate/quorate/sqlplan/pgtime"
 )
 
@@ -74,4 +75,17 @@ func (p *parser) zoneInterval() string {
 		offset.Micros -= offset.Micros % hour
 	}
 	return strconv.FormatFloat(float64(offset.Micros)/hour, 'f', -1, 64)
+}
+
+// userSetting is what a stored DEFAULT current_user asks the session for.
+const userSetting = "session_authorization"
+
+// inSessionDefault reports whether a DEFAULT is being resolved that may ask the session for settings.
+func (r *resolver) inSessionDefault() bool {
+	return r.inDefault && r.schema.Level >= feature.ClockReset
+}
+
+// asksSession reports whether the column's DEFAULT may do so. Only the client's node can then execute what uses it.
+func (c *Column) asksSession() bool {
+	return strings.Contains(c.Default, "current_setting(") && len(splitAtCalls(c.Default, "current_setting(")) > 1
 }

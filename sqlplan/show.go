@@ -290,7 +290,7 @@ func QuoteIdentifier(name string) string {
 
 // cast adds a cast to a type.
 func (d *shower) cast(x shown, to pgtype.Type) shown {
-	text := x.text
+	text := d.bare(x)
 	if !d.pretty || x.form != formSimple {
 		text = "(" + text + ")"
 	}

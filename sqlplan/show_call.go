@@ -1,6 +1,7 @@
 package sqlplan
 
 import (
+	"strconv"
 	"strings"
 
 	"github.com/quorate/quorate/internal/value"
@@ -90,6 +91,10 @@ func (d *shower) syntax(x *call, as uint32) (out shown, ok bool) {
 		return out, true
 	}
 	switch x.name {
+	case "current_setting":
+		if sqlOf(x.args[0]) == quoteText(userSetting) {
+			return shown{text: "CURRENT_USER", typ: pgtype.Name, name: "current_user", call: true}, true
+		}
 	case "nextval", "currval":
 		return d.sequenceCall(x), true
 	case "q_interval_order":
@@ -173,7 +178,12 @@ func (d *shower) castCall(x *call, name string) shown {
 			to.Mod = int32(mod.val.Int())
 		}
 	}
-	return d.cast(d.expr(x.args[0], uint32(from.val.Int())), to)
+	operand := d.expr(x.args[0], uint32(from.val.Int()))
+	if operand.call && keywords[operand.name] == operand.text && operand.typ == oid && to.Mod >= 0 { // CURRENT_TIMESTAMP(3)
+		operand.text += "(" + strconv.Itoa(int(to.Mod)) + ")"
+		return operand
+	}
+	return d.cast(operand, to)
 }
 
 // withoutFallbacks returns the arguments of GREATEST and LEAST, to which the planner adds fallbacks for NULL.
@@ -298,7 +308,7 @@ func (d *shower) declared(x *call, f *pgfunc.Function) shown {
 	if result == pgtype.AnyArray {
 		result = d.unified(x.args[:1], 0)
 	}
-	out := shown{text: QuoteIdentifier(f.Name) + "(" + distinct + strings.Join(list, ", "), typ: result, name: f.Name, call: true, notNull: notNull(x)}
+	out := shown{text: d.schema.BuiltInName(d.table, f.Name) + "(" + distinct + strings.Join(list, ", "), typ: result, name: f.Name, call: true, notNull: notNull(x)}
 	return d.clauses(x, out, args)
 }
 

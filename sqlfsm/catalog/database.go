@@ -66,7 +66,8 @@ type filler struct {
 	database   uint32
 	statements map[string]*sqlite.Stmt // by table and columns
 	types      map[uint32]layout
-	classes    map[uint32]int64      // the operator class of a type's indexes
+	classes    map[operatorClass]int64
+	collations map[string]int64
 	equals     map[uint32]int64      // the operator = of a type
 	defaults   int64                 // the number of rows in pg_attrdef
 	others     int64                 // the number of ids of constraints that are not made of their table's

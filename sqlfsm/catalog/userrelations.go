@@ -1,6 +1,8 @@
 package catalog
 
 import (
+	"cmp"
+	"fmt"
 	"math"
 	"slices"
 	"strconv"
@@ -180,6 +182,9 @@ func (f *filler) columns(t *table) int {
 			generated = "s"
 		}
 		f.attribute(int64(t.OID), n, c.Name, declaredType(c), c.NotNull, identity, generated, hasDefault)
+		if collation := f.collations[t.def.Collations[c.Name]]; collation != 0 {
+			f.exec(fmt.Sprintf("UPDATE pg_attribute SET attcollation = %d WHERE attrelid = %d AND attnum = %d", collation, t.OID, n))
+		}
 		f.describe(pgClassOID, int64(t.OID), n, t.Name, "column", c.Name)
 		if hasDefault {
 			f.defaults++
@@ -264,7 +269,7 @@ func (f *filler) constraint(t *table, c *sqlplan.Constraint, place int, name str
 		if c.Kind == 'p' {
 			word = "PRIMARY KEY"
 		}
-		text := word + " (" + names(c.Columns) + ")"
+		text := word + " (" + names(c.Columns) + ")" + deferral(c)
 		def = sqlplan.Text{Plain: text, Pretty: text}
 		index = f.ownOID(t, place, true)
 		f.describe(pgClassOID, index, 0, t.Name, "index", name)
@@ -336,6 +341,10 @@ func foreignKey(c *sqlplan.Constraint, other *sqlplan.Relation) string {
 	if a := sqlplan.ActionWords[c.OnDelete]; a != "" {
 		s += " ON DELETE " + a
 	}
+	return s + deferral(c)
+}
+
+func deferral(c *sqlplan.Constraint) (s string) {
 	if c.Deferrable {
 		s += " DEFERRABLE"
 	}
@@ -388,6 +397,13 @@ func (f *filler) index(t *table, oid int64, name, storage string, def sqlplan.In
 		column = free(column, used)
 		option := int64(0)
 		columns, prettyColumns = append(columns, value.String(text.Plain)), append(prettyColumns, value.String(text.Pretty))
+		if key.Collation != "" && key.Collation != t.def.Collations[key.Column] {
+			text = both(text, func(s string) string { return s + " COLLATE " + sqlplan.QuoteIdentifier(key.Collation) })
+		}
+		class, isDefault := f.class(def.Method, key.Class, typ.OID)
+		if !isDefault {
+			text = both(text, func(s string) string { return s + " " + f.schema.BuiltInName(t.Relation, key.Class) })
+		}
 		if key.Desc {
 			option = 3 // and NULLs first
 			text = both(text, func(s string) string { return s + " DESC" })
@@ -406,8 +422,8 @@ func (f *filler) index(t *table, oid int64, name, storage string, def sqlplan.In
 		if i >= len(def.Keys)-def.Included {
 			continue
 		}
-		collations = append(collations, f.types[typ.OID].collation)
-		classes = append(classes, value.Int(f.classes[typ.OID]))
+		collations = append(collations, value.Int(cmp.Or(f.collations[key.Collation], f.collations[t.def.Collations[key.Column]], f.types[typ.OID].collation.Int())))
+		classes = append(classes, value.Int(class))
 		options = append(options, value.Int(option))
 	}
 	create := "CREATE "
@@ -468,23 +484,4 @@ func (f *filler) trigger(t *table, o *Object) {
 	whole = both(whole, func(s string) string { return s + def.Body })
 	f.insert("pg_trigger", "oid, tgrelid, tgname, tgtype, tgenabled, tgattr, tgqual, quorate_definition", value.Int(int64(o.OID)), value.Int(int64(t.OID)),
 		value.String(o.Name), value.Int(int64(typ)), value.String("O"), pgtype.StoredArray(t.numbers(def.Columns)), condition, texts(whole))
-}
-
-// readOperators reads which operators indexes and foreign keys use.
-func (f *filler) readOperators() {
-	f.classes, f.equals = make(map[uint32]int64), make(map[uint32]int64)
-	f.query("SELECT opcintype, oid FROM pg_opclass WHERE opcdefault AND opcmethod = 403", func(row []value.Value) { f.classes[uint32(row[0].Int())] = row[1].Int() })
-	f.query("SELECT oprleft, oid FROM pg_operator WHERE oprname = '=' AND oprleft = oprright", func(row []value.Value) { f.equals[uint32(row[0].Int())] = row[1].Int() })
-	f.classes[pgtype.Varchar], f.equals[pgtype.Varchar] = f.classes[pgtype.Text], f.equals[pgtype.Text]
-}
-
-// equality returns the operators by which a foreign key compares its columns.
-func (f *filler) equality(t *table, columns []string) value.Value {
-	list := make([]value.Value, len(columns))
-	for i, c := range columns {
-		if n := t.number(c); n > 0 {
-			list[i] = value.Int(f.equals[columnType(&t.Columns[n-1]).OID])
-		}
-	}
-	return pgtype.StoredArray(list)
 }
