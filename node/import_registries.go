@@ -12,6 +12,7 @@ import (
 var restorers = map[string]func(*sqlplan.Schema, []string) (*sqlplan.Plan, error){
 	sqldump.NamespacesTable: (*sqlplan.Schema).RestoreNamespaces,
 	sqldump.UserTypesTable:  (*sqlplan.Schema).RestoreTypes,
+	sqldump.RoutinesTable:   (*sqlplan.Schema).RestoreRoutines,
 }
 
 // planRegistry plans an INSERT of definitions into a registry.

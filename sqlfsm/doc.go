@@ -20,6 +20,7 @@
 //	_quorate_sequences the sequences (package sequences)
 //	_quorate_namespaces databases and schemas (namespaces.go)
 //	_quorate_user_types the types of CREATE TYPE (usertypes.go)
+//	_quorate_routines functions, procedures, and the triggers that call them (routines.go)
 //	_quorate_changes  the last entry that has changed each table (lastchanges.go)
 //	_quorate_outcomes which transactions were committed, for clients that ask (outcomes.go)
 //	_quorate_pieces   the changes of large transactions, until their COMMIT (pieces.go)

@@ -51,7 +51,9 @@ func (r *resolver) alter(s *alterTable) *Plan {
 			return &Plan{}
 		}
 		r.stored = "a table's definition"
-		if r.isNative(rel, a) {
+		if strings.HasSuffix(a.kind, " TRIGGER") {
+			add(r.enableTriggers(s.target, a.name.name, a.kind == "ENABLE TRIGGER"))
+		} else if r.isNative(rel, a) {
 			if a.kind == "DROP" {
 				if change == nil && r.isEntangled(rel, a.name.name) {
 					change = r.changeTable(a.pos, rel)

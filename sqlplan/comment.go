@@ -59,7 +59,7 @@ func (p *parser) comment() statement {
 	default:
 		if p.tok.kind == tokWord {
 			p.unsupported(pos, "COMMENT ON %s", s.kind).
-				WithHint("Tables, views, indexes, sequences, columns, constraints, triggers, types, the schema and the database can have comments.")
+				WithHint("Tables, views, indexes, sequences, columns, constraints, triggers, functions, types, the schema and the database can have comments.")
 		}
 	}
 	p.expect("is")
@@ -77,6 +77,11 @@ func (p *parser) comment() statement {
 func (r *resolver) comment(s *comment) *Plan {
 	if !r.allKnow(s.pos, "COMMENT ON") {
 		return &Plan{}
+	}
+	if t := r.routineTrigger(s.relation, s.part.name); t != nil && s.kind == "TRIGGER" {
+		described := *t
+		described.Comment = s.text
+		return r.defineTriggers("COMMENT", described)
 	}
 	change := TypeChange{NewName: s.text}
 	if s.typ != nil {

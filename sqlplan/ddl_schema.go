@@ -232,6 +232,12 @@ func (r *resolver) dropContents(n *Namespace, add func(*Plan)) (dropped []string
 			add(r.dropAll(d))
 		}
 	}
+	for _, d := range r.schema.Routines.All() {
+		if f := d.Routine; f != nil && n.has(f.Name) {
+			dropped = append(dropped, f.Kind()+" "+whole.Signature(f))
+			r.dropRoutine(f, true, add)
+		}
+	}
 	for _, t := range slices.Backward(cmp.Or(r.schema.Types, &UserTypes{}).List) {
 		if n.has(t.Name) && r.err == nil {
 			dropped = append(dropped, "type "+t.Name)

@@ -228,3 +228,35 @@ func (r *resolver) enableTriggers(table *tableRef, name string, enable bool) *Pl
 	}
 	return &Plan{Kind: Write, Tag: "ALTER TABLE", SQL: noRows}
 }
+
+// dropTrigger plans DROP TRIGGER … ON for both kinds of triggers.
+func (r *resolver) dropTrigger(s *drop) *Plan {
+	if t := r.routineTrigger(s.table, s.names[0].name); t != nil && len(s.names) == 1 {
+		return r.defineRoutines("DROP TRIGGER", RoutineDefinition{Number: t.number})
+	}
+	if rel := r.locate(s.table); rel != nil {
+		for _, t := range s.names {
+			t.name, t.written = beside(rel.Name, t.name), false
+		}
+	} else if s.ifExists {
+		return nothingToDo("DROP TRIGGER", "relation", s.table.name, "does not exist")
+	} else if r.checkSchema(s.table) {
+		r.relation(s.table)
+	}
+	s.table = nil
+	return r.dropAll(s)
+}
+
+// triggerSwitch reads ENABLE TRIGGER and DISABLE TRIGGER in ALTER TABLE, and reports whether one is next.
+func (p *parser) triggerSwitch(a *alterAction) bool {
+	word := p.tok.text
+	if p.accept2("enable", "always") {
+		p.expect("trigger")
+	} else if !p.accept2("enable", "trigger") && !p.accept2("disable", "trigger") {
+		return false
+	}
+	if a.kind = strings.ToUpper(word) + " TRIGGER"; !p.accept("all") && !p.accept("user") {
+		a.name = p.nameAt()
+	}
+	return true
+}

@@ -11,6 +11,9 @@ import (
 
 // dropAll plans DROP with any number of names. What depends on others is dropped first.
 func (r *resolver) dropAll(s *drop) *Plan {
+	if s.table != nil {
+		return r.dropTrigger(s)
+	}
 	base := r.schema
 	defer func() { r.schema = base }()
 	var left []*tableRef

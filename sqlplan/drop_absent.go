@@ -11,7 +11,7 @@ import (
 // absentKinds are kinds of objects that cannot be created, with the SQLSTATE for a missing one. Programs drop them before they
 // create them.
 var absentKinds = map[string]errcode.Code{
-	"FUNCTION": errcode.UndefinedFunction, "PROCEDURE": errcode.UndefinedFunction, "ROUTINE": errcode.UndefinedFunction, "AGGREGATE": errcode.UndefinedFunction,
+	"AGGREGATE":  errcode.UndefinedFunction,
 	"COLLATION":  errcode.UndefinedObject,
 	"CONVERSION": errcode.UndefinedObject, "FOREIGN TABLE": errcode.UndefinedTable,
 	"SERVER": errcode.UndefinedObject, "PUBLICATION": errcode.UndefinedObject,

@@ -8,36 +8,28 @@ import (
 )
 
 func (r *resolver) dropRoutines(names []routineName, ifExists, cascade bool) *Plan {
-	defer func(base *Schema) { r.schema = base }(r.schema)
-	var parts []*Plan
-	for _, name := range names {
-		f := r.routine(name)
-		if e := r.err; e != nil && ifExists && e.Code != errcode.AmbiguousFunction && e.Code != errcode.WrongObjectType {
-			r.err = nil
-			parts = append(parts, &Plan{Kind: Write, SQL: noRows, Warnings: []string{e.Message + ", skipping"}})
-		} else if e == nil {
-			parts = append(parts, r.dropRoutine(f, cascade)...)
+	return r.inSteps("DROP "+strings.ToUpper(names[0].kind), func(add func(*Plan)) {
+		for i := 0; i < len(names) && r.err == nil; i++ {
+			f := r.routine(names[i])
+			if e := r.err; e == nil {
+				r.dropRoutine(f, cascade, add)
+			} else if ifExists && e.Code != errcode.AmbiguousFunction && e.Code != errcode.WrongObjectType {
+				r.err = nil
+				add(&Plan{Kind: Write, SQL: noRows, Warnings: []string{e.Message + ", skipping"}})
+			}
 		}
-		if r.err != nil {
-			return &Plan{}
-		}
-	}
-	return r.inParts("DROP "+strings.ToUpper(names[0].kind), parts)
+	})
 }
 
-// dropRoutine returns the plans that drop a routine, and applies them to r.schema.
-func (r *resolver) dropRoutine(f *Routine, cascade bool) (parts []*Plan) {
+// dropRoutine adds the steps that drop a routine.
+func (r *resolver) dropRoutine(f *Routine, cascade bool, step func(*Plan)) {
 	what := f.Kind() + " " + r.schema.Signature(f)
 	add := func(dependent string, plan *Plan) {
-		if dependent != "" {
-			r.cascadeTo(plan, what, dependent, cascade)
-		}
-		if r.err == nil {
-			parts, r.schema = append(parts, plan), r.schema.After(plan)
-		}
+		r.cascadeTo(plan, what, dependent, cascade)
+		step(plan)
 	}
 	for _, d := range r.schema.Routines.All() {
-		if t := d.Trigger; t != nil && t.Function == f.Key {
+		if t := d.Trigger; t != nil && t.Function == f.Key && r.schema.find(t.Table) != nil {
 			add("trigger "+t.Name+" on table "+t.Table, r.defineRoutines("", RoutineDefinition{Number: d.Number}))
 		}
 	}
@@ -55,8 +47,7 @@ func (r *resolver) dropRoutine(f *Routine, cascade bool) (parts []*Plan) {
 			add(dependent, &Plan{})
 		}
 	}
-	add("", r.defineRoutines("", RoutineDefinition{Number: f.number}))
-	return parts
+	step(r.defineRoutines("", RoutineDefinition{Number: f.number}))
 }
 
 // cascadeTo refuses to drop an object on which another one depends or, with CASCADE, makes a plan say that it drops that too.
@@ -90,30 +81,25 @@ func (r *resolver) followRoutines(plan *Plan, cascade bool) *Plan {
 		return plan
 	}
 	before := r.schema
-	defer func() { r.schema = before }()
-	r.schema = before.After(plan)
-	parts := []*Plan{plan}
-	for _, d := range r.schema.Routines.All() {
-		next := RoutineDefinition{Number: d.Number}
-		if d.Trigger != nil {
-			next.Trigger = r.followTrigger(plan, *d.Trigger, changes, cascade)
-		} else {
-			next.Routine = followTypes(*d.Routine, changes)
-			if lost, ok := r.schema.lostType(next.Routine); ok {
-				r.cascadeTo(plan, "type "+before.showDeclared(lost), "function "+before.Signature(d.Routine), cascade)
-				parts = append(parts, r.dropRoutine(d.Routine, cascade)...)
-				continue
+	return r.inSteps(plan.Tag, func(add func(*Plan)) {
+		add(plan)
+		for _, d := range r.schema.Routines.All() {
+			next := RoutineDefinition{Number: d.Number}
+			if d.Trigger != nil {
+				next.Trigger = r.followTrigger(plan, *d.Trigger, changes, cascade)
+			} else {
+				next.Routine = followTypes(*d.Routine, changes)
+				if lost, ok := r.schema.lostType(next.Routine); ok {
+					r.cascadeTo(plan, "type "+before.showDeclared(lost), "function "+before.Signature(d.Routine), cascade)
+					r.dropRoutine(d.Routine, cascade, add)
+					continue
+				}
+			}
+			if next.String() != d.String() {
+				add(r.defineRoutines("", next))
 			}
 		}
-		if next.String() != d.String() {
-			part := r.defineRoutines("", next)
-			parts, r.schema = append(parts, part), r.schema.After(part)
-		}
-	}
-	if len(parts) == 1 {
-		return plan
-	}
-	return r.inParts(plan.Tag, parts)
+	})
 }
 
 // types returns the types in the definition of a routine.

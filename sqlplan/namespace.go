@@ -206,5 +206,6 @@ func (s *Schema) Within(database uint32) *Schema {
 		types.List = slices.DeleteFunc(slices.Clone(types.List), func(t *UserType) bool { return outside(t.Name) })
 		part.Types = &types
 	}
+	part.Routines = new(Routines).With(filter(s.Routines.All(), func(d RoutineDefinition) bool { return !outside(d.storedName()) })...)
 	return part
 }

@@ -58,6 +58,7 @@ type (
 		ifExists bool
 		names    []*tableRef
 		cascade  bool
+		table    *tableRef // of a trigger, or nil
 	}
 	truncate struct {
 		names            []*tableRef
@@ -177,8 +178,6 @@ func (p *parser) createObject(pos int, replace bool) statement {
 		return p.createDomain()
 	case p.is("type"):
 		return p.createType()
-	case p.is("constraint") && p.peek().is("trigger"):
-		p.unsupported(pos, "CREATE CONSTRAINT TRIGGER")
 	case p.is("extension"):
 		return p.createExtension()
 	case p.tok.kind == tokWord:
@@ -625,7 +624,7 @@ func (p *parser) drop() statement {
 	s.ifExists = p.ifExists()
 	s.names = commaList(p, p.tableName)
 	if s.kind == "TRIGGER" && p.accept("on") {
-		p.tableName()
+		s.table = p.tableName()
 	}
 	s.cascade = p.dropBehavior()
 	return s
@@ -711,7 +710,7 @@ func (p *parser) alterAction() alterAction {
 		p.accept("column")
 		a.name = p.nameAt()
 		p.alteredColumn(&a)
-	case p.withoutEffect(&a):
+	case p.triggerSwitch(&a), p.withoutEffect(&a):
 	case p.accept("rename"):
 		a.kind = "RENAME COLUMN"
 		p.accept("column")

@@ -50,10 +50,6 @@ func (p *parser) createTrigger() statement {
 	if p.accept("when") {
 		s.when = p.expr()
 	}
-	if p.is("execute") {
-		p.unsupported(p.tok.pos, "a trigger that calls a function").
-			WithHint("Write the trigger's statements between BEGIN and END.")
-	}
 	p.expect("begin")
 	p.triggerBody(s)
 	return s

@@ -81,3 +81,25 @@ func (s *Schema) RestoreTypes(definitions []string) (*Plan, error) {
 		}
 	})
 }
+
+// RestoreRoutines plans to create the routines of a dump, and their triggers. They keep their keys, by which views call them.
+func (s *Schema) RestoreRoutines(definitions []string) (*Plan, error) {
+	return restore(s, definitions, ReadRoutineDefinition, func(r *resolver, list []RoutineDefinition, add func(*Plan)) {
+		for _, d := range list {
+			if f := d.Routine; !d.fits(r.schema) {
+				r.fail(0, errcode.InvalidFunctionDefinition, "the definition of a function or trigger is not valid").WithHint("Make the dump again.")
+			} else if f != nil && (r.sameRoutine(f) != nil || r.schema.Routines.Keyed(f.Key) != nil) {
+				r.fail(0, errcode.DuplicateFunction, "function \"%s\" already exists", BareName(f.Name)).WithHint(useNewCluster)
+			}
+			d.Number = max(d.Number, r.schema.Routines.Last()+1)
+			add(r.defineRoutines("", d))
+		}
+	})
+}
+
+// fits reports whether a definition from a dump is one that the planner could have made.
+func (d RoutineDefinition) fits(s *Schema) bool {
+	f := d.Routine
+	return (f == nil) != (d.Trigger == nil) && !d.IsTemporary() && !IsTemporary(d.storedName()) && s.Namespaces.Of(d.storedName()) != nil &&
+		(f == nil || f.Key != "" && f.Volatility != "" && f.Parallel != "")
+}

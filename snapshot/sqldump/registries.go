@@ -11,6 +11,7 @@ import (
 const (
 	NamespacesTable = "_quorate_namespaces"
 	UserTypesTable  = "_quorate_user_types"
+	RoutinesTable   = "_quorate_routines"
 )
 
 type registry struct {
@@ -18,10 +19,12 @@ type registry struct {
 	exists string // the condition for rows that are objects
 }
 
-// registries are in the order in which their objects are created. All come before the tables.
+// registries are in the order in which their objects are created. Routines come after the rows, for which their triggers must not
+// fire, and the others before the tables.
 var registries = []registry{
 	{NamespacesTable, `definition ->> 'Name' <> ''`},
 	{UserTypesTable, `definition <> ''`},
+	{RoutinesTable, `number > 0`},
 }
 
 func isRegistry(table string) bool {
@@ -44,7 +47,11 @@ func (s *schema) readRegistries(src Source, has map[string]bool) error {
 			return err
 		}
 		if rows != nil {
-			s.registries = append(s.registries, `CREATE TABLE "`+r.table+`" (definition TEXT NOT NULL) STRICT;`,
+			list := &s.registries
+			if r.table == RoutinesTable {
+				list = &s.routines
+			}
+			*list = append(*list, `CREATE TABLE "`+r.table+`" (definition TEXT NOT NULL) STRICT;`,
 				`INSERT INTO "`+r.table+`" (definition) VALUES`+"\n"+strings.Join(rows, ",\n")+";")
 		}
 	}

@@ -59,6 +59,7 @@ type schema struct {
 	sequences     []string
 	sequenceNames []string
 	registries    []string // their statements
+	routines      []string // likewise
 	analyzed      bool
 	leftOut       []string // what cannot be dumped, and why
 	restored      bool     // sqlite3 has made the database from a dump

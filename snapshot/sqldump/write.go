@@ -78,7 +78,7 @@ type dumper struct {
 
 func (d *dumper) write(s *schema) error {
 	d.summary.Tables, d.summary.LeftOut = len(s.tables), s.leftOut
-	if len(s.comments) > 0 || len(s.sequences) > 0 || len(s.registries) > 0 {
+	if len(s.comments) > 0 || len(s.sequences) > 0 || len(s.registries)+len(s.routines) > 0 {
 		d.line(header + newestFormat)
 	} else {
 		d.line(header + format)
@@ -122,6 +122,9 @@ func (d *dumper) write(s *schema) error {
 	}
 	for i, o := range s.rest {
 		d.define(s, o, i)
+	}
+	for _, statement := range s.routines {
+		d.line(statement)
 	}
 	// After the views, because their text may be a view's.
 	for _, t := range s.tables {

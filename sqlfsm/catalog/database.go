@@ -116,6 +116,7 @@ func (f *filler) fillTables(objects []Object) error {
 	f.readTypes()
 	f.readOperators()
 	f.userRelations(objects)
+	f.routines()
 	f.namespaces()
 	f.derive()
 	return f.err

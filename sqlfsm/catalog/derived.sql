@@ -47,4 +47,8 @@ UNION ALL SELECT 2606, oid, 0, 1259, conindid, 0, 'n' FROM pg_constraint WHERE c
 UNION ALL SELECT 1259, conindid, 0, 2606, oid, 0, 'i' FROM pg_constraint WHERE contype IN ('p', 'u')
 UNION ALL SELECT 1259, indexrelid, 0, 1259, indrelid, c.value, 'a' FROM pg_index, json_each(indkey) c
   WHERE indexrelid NOT IN (SELECT conindid FROM pg_constraint WHERE contype IN ('p', 'u'))
-UNION ALL SELECT 2620, oid, 0, 1259, tgrelid, 0, 'a' FROM pg_trigger;
+UNION ALL SELECT 2620, oid, 0, 1259, tgrelid, 0, 'a' FROM pg_trigger
+UNION ALL SELECT 2620, oid, 0, 1255, tgfoid, 0, 'n' FROM pg_trigger WHERE tgfoid <> 0
+UNION ALL SELECT 1255, oid, 0, 2615, pronamespace, 0, 'n' FROM pg_proc WHERE oid >= 16384
+UNION ALL SELECT DISTINCT 1255, p.oid, 0, 1247, t.value, 0, 'n'
+  FROM pg_proc p, json_each(json_insert(coalesce(p.proallargtypes, p.proargtypes), '$[#]', p.prorettype)) t WHERE p.oid >= 16384 AND t.value >= 16384;

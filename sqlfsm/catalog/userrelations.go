@@ -120,13 +120,17 @@ func (f *filler) relation(r *sqlplan.Relation, o *Object, def sqlplan.Definition
 	for _, index := range indexes {
 		f.declaredIndex(t, index)
 	}
+	calling := f.schema.Routines.TriggersOn(r.Name)
+	for _, trigger := range calling {
+		f.routineTrigger(t, trigger)
+	}
 	for _, trigger := range triggers {
 		f.trigger(t, trigger)
 	}
 	f.insert("pg_class", "reltype, "+classColumns, value.Int(int64(r.RowType())),
 		value.Int(int64(r.OID)), value.String(r.Name), value.Int(publicOID), value.Int(ownerOID), value.Int(am),
 		value.Int(fileNode(r)), value.Float(-1), value.Bool(indexed), value.String("p"), value.String(kind), value.Int(int64(columns)), value.Int(int64(checks)),
-		value.Bool(kind != "r"), value.Bool(references || len(triggers) > 0), value.Bool(filled || query == nil), value.String(replicaIdentity(r)), value.String(r.Name))
+		value.Bool(kind != "r"), value.Bool(references || len(triggers)+len(calling) > 0), value.Bool(filled || query == nil), value.String(replicaIdentity(r)), value.String(r.Name))
 }
 
 func count(yes bool) int {
@@ -467,8 +471,7 @@ func (f *filler) index(t *table, oid int64, name, storage string, def sqlplan.In
 func (f *filler) trigger(t *table, o *Object) {
 	f.describe(pgTriggerOID, int64(o.OID), 0, t.Name, "trigger", o.Name)
 	def := f.schema.Define(t.Relation, o.SQL).Trigger
-	const row, before, insteadOf = 1, 2, 64
-	typ := row + map[string]int{"INSERT": 4, "DELETE": 8, "UPDATE": 16}[def.Event] + map[string]int{"BEFORE": before, "INSTEAD OF": insteadOf}[def.Timing]
+	typ := triggerBits["ROW"] + triggerBits[def.Event] + triggerBits[def.Timing]
 	head := "CREATE TRIGGER " + sqlplan.QuoteIdentifier(o.Name) + " " + def.Timing + " " + def.Event
 	if def.Columns != nil {
 		head += " OF " + names(def.Columns)
@@ -483,5 +486,5 @@ func (f *filler) trigger(t *table, o *Object) {
 	}
 	whole = both(whole, func(s string) string { return s + def.Body })
 	f.insert("pg_trigger", "oid, tgrelid, tgname, tgtype, tgenabled, tgattr, tgqual, quorate_definition", value.Int(int64(o.OID)), value.Int(int64(t.OID)),
-		value.String(o.Name), value.Int(int64(typ)), value.String("O"), pgtype.StoredArray(t.numbers(def.Columns)), condition, texts(whole))
+		value.String(o.Name), value.Int(typ), value.String("O"), pgtype.StoredArray(t.numbers(def.Columns)), condition, texts(whole))
 }

@@ -273,23 +273,28 @@ RETURN (SELECT CASE $3 WHEN 'asc' THEN i.indoption[$2 - 1] & 1 = 0 WHEN 'desc' T
 
 -- Functions.
 
+-- A user's function has its definition, arguments, identity arguments and result in quorate_definition.
 CREATE FUNCTION pg_get_function_identity_arguments(oid) RETURNS text
-RETURN (SELECT string_agg(format_type(a.t, NULL), ', ' ORDER BY a.n)
-  FROM pg_catalog.pg_proc p, unnest(p.proargtypes) WITH ORDINALITY a(t, n) WHERE p.oid = $1);
+RETURN (SELECT coalesce(quorate_qualify(p.quorate_definition[3]),
+    (SELECT string_agg(format_type(a.t, NULL), ', ' ORDER BY a.n) FROM unnest(p.proargtypes) WITH ORDINALITY a(t, n)), '')
+  FROM pg_catalog.pg_proc p WHERE p.oid = $1);
 
 CREATE FUNCTION pg_get_function_arguments(oid) RETURNS text
-RETURN coalesce(pg_get_function_identity_arguments($1), '');
+RETURN (SELECT coalesce(quorate_qualify(p.quorate_definition[2]), pg_get_function_identity_arguments(p.oid)) FROM pg_catalog.pg_proc p WHERE p.oid = $1);
 
 CREATE FUNCTION pg_get_function_result(oid) RETURNS text
-RETURN (SELECT CASE WHEN p.proretset THEN 'SETOF ' ELSE '' END || format_type(p.prorettype, NULL) FROM pg_catalog.pg_proc p WHERE p.oid = $1);
+RETURN (SELECT CASE WHEN p.quorate_definition IS NOT NULL THEN quorate_qualify(p.quorate_definition[4])
+    ELSE CASE WHEN p.proretset THEN 'SETOF ' ELSE '' END || format_type(p.prorettype, NULL) END
+  FROM pg_catalog.pg_proc p WHERE p.oid = $1);
 
 CREATE FUNCTION pg_get_functiondef(oid) RETURNS text
-RETURN (SELECT 'CREATE OR REPLACE FUNCTION pg_catalog.' || quote_ident(p.proname) || '(' || pg_get_function_arguments(p.oid) || E')\n RETURNS '
+RETURN (SELECT coalesce(quorate_qualify(p.quorate_definition[1]),
+    'CREATE OR REPLACE FUNCTION pg_catalog.' || quote_ident(p.proname) || '(' || pg_get_function_arguments(p.oid) || E')\n RETURNS '
     || pg_get_function_result(p.oid) || E'\n LANGUAGE ' || l.lanname || E'\n'
     || CASE p.provolatile WHEN 'i' THEN ' IMMUTABLE' WHEN 's' THEN ' STABLE' ELSE '' END
     || CASE p.proparallel WHEN 's' THEN ' PARALLEL SAFE' WHEN 'r' THEN ' PARALLEL RESTRICTED' ELSE '' END
     || CASE WHEN p.proisstrict THEN ' STRICT' ELSE '' END || CASE WHEN p.proleakproof THEN ' LEAKPROOF' ELSE '' END
-    || E'\nAS $function$' || p.prosrc || E'$function$\n'
+    || E'\nAS $function$' || p.prosrc || E'$function$\n')
   FROM pg_catalog.pg_proc p JOIN pg_catalog.pg_language l ON l.oid = p.prolang WHERE p.oid = $1);
 
 CREATE FUNCTION pg_get_function_sqlbody(oid) RETURNS text

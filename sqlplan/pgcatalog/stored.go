@@ -42,7 +42,7 @@ var stored = map[string]storedTable{
 	"pg_opclass":              {key: "oid", inserted: true},
 	"pg_operator":             {key: "oid"},
 	"pg_opfamily":             {key: "oid", inserted: true},
-	"pg_proc":                 {key: "oid", indexes: []string{"proname"}},
+	"pg_proc":                 {key: "oid", indexes: []string{"proname"}, own: definition},
 	"pg_range":                {key: "rngtypid"},
 	"pg_rewrite":              {key: "oid", indexes: []string{"ev_class"}, own: definition},
 	"pg_sequence":             {key: "seqrelid"},
