@@ -134,14 +134,17 @@ func (t *transaction) Refresh() error {
 // Execute implements pgwire.Transaction. After an error, parts of the statement may have been executed: nothing but a rollback
 // can follow.
 func (t *transaction) Execute(b sqlplan.Bound) (value.Result, error) {
+	if b.Plan.Explain != nil {
+		return t.explain(b)
+	}
+	if b.Plan.Tag == "ANALYZE" { // migrations contain it, but only a command of its own can change the statistics
+		return value.Result{}, nil
+	}
 	if b.Plan.Schema {
 		if t.Nested() {
 			return value.Result{}, errNestedDDL()
 		}
 		return t.define(b)
-	}
-	if b.Plan.Explain != nil {
-		return t.explain(b)
 	}
 	if b.Plan.Parts == nil {
 		return t.executePart(b)

@@ -29,9 +29,14 @@ func (c *connection) describeSchema(before *publishedSchema, table *schemaTable,
 	next.Types, next.Namespaces = table.types, table.namespaces
 	next.Routines = table.routines
 	gone, made := difference(before.table.objects, table.objects)
-	gone, made = slices.DeleteFunc(gone, (*object).isTrigger), slices.DeleteFunc(made, (*object).isTrigger)
 	stale := make(map[string]bool, len(retyped)) // the relations to read
 	maps.Copy(stale, retyped)
+	for _, o := range slices.Concat(gone, made) {
+		if rel := next.Relations[o.tableKey]; o.isTrigger() && rel != nil && rel.Kind == sqlplan.View {
+			stale[o.tableKey] = true
+		}
+	}
+	gone, made = slices.DeleteFunc(gone, (*object).isTrigger), slices.DeleteFunc(made, (*object).isTrigger)
 	for _, o := range gone {
 		next.Remove(o.name)
 		stale[o.key] = true
@@ -57,7 +62,7 @@ func (c *connection) describeSchema(before *publishedSchema, table *schemaTable,
 	for _, views := range []bool{false, true} {
 		for _, o := range made {
 			if (o.kind == viewObject) == views {
-				if err := d.describe(o); err != nil {
+				if err := d.describe(o, table); err != nil {
 					return nil, fmt.Errorf("%s: %w", o.name, err)
 				}
 			}
@@ -101,7 +106,7 @@ func (c *connection) newDescriber(schema *sqlplan.Schema) (*describer, error) {
 }
 
 // describe adds an object to the schema.
-func (d *describer) describe(o *object) error {
+func (d *describer) describe(o *object, table *schemaTable) error {
 	r := &sqlplan.Relation{OID: uint32(o.id), Name: o.name}
 	var err error
 	switch o.kind {
@@ -109,6 +114,11 @@ func (d *describer) describe(o *object) error {
 		r.Kind, r.Table = sqlplan.Index, o.table
 	case viewObject:
 		r.Kind = sqlplan.View
+		for _, other := range table.objects {
+			if other.isTrigger() && other.tableKey == o.key {
+				r.AddTrigger(other.sql)
+			}
+		}
 		if d.readColumns(r) == nil { // else a table of the view is missing; the view can still be dropped
 			d.readViewTypes(r)
 		}

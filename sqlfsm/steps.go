@@ -52,9 +52,6 @@ func (w *workspace) tryKeys(run func() error) (taken bool, err error) {
 // runSteps executes steps. After an error, the caller has to undo them.
 func (t *Transaction) runSteps(steps []sqlplan.Step, args []value.Value, result *value.Result) error {
 	w := t.w
-	if err := t.unlessNested("SAVEPOINT steps"); err != nil {
-		return err
-	}
 	run := stepRun{t: t, args: slices.Clip(args), first: len(w.events), written: map[rowName]bool{}, changed: map[string]bool{}}
 	var last value.Result
 	for i := range steps {
@@ -90,15 +87,7 @@ func (t *Transaction) runSteps(steps []sqlplan.Step, args []value.Value, result 
 			return violated
 		}
 	}
-	return t.unlessNested("RELEASE steps")
-}
-
-// unlessNested executes a statement about a savepoint, which SQLite refuses while another statement writes.
-func (t *Transaction) unlessNested(sql string) error {
-	if t.Nested() {
-		return nil
-	}
-	return t.w.writer.query(sql, nil)
+	return nil
 }
 
 func (run *stepRun) note(step *sqlplan.Step, events []rowEvent) {
@@ -148,32 +137,27 @@ func (run *stepRun) execute(step *sqlplan.Step, args []value.Value) (result valu
 	return result, err
 }
 
-// onFirstState undoes the steps so far, calls query, and changes the rows again.
+// onFirstState undoes the steps so far, calls query, and changes the rows again. It cannot use a savepoint, which SQLite refuses in a
+// nested statement.
 func (run *stepRun) onFirstState(query func() error) error {
 	w := run.t.w
-	var done transactionPart
-	events := w.events
-	w.events = events[run.first:]
-	err := done.rows.addAll(w)
-	if w.events = events; err != nil {
-		return err
-	}
-	if run.t.Nested() {
-		_, err = w.restoreRows(events[run.first:])
-	}
-	if err := cmp.Or(err, run.t.unlessNested("ROLLBACK TO steps")); err != nil {
+	done := w.events[run.first:]
+	if _, err := w.restoreRows(done); err != nil {
 		return err
 	}
 	if err := query(); err != nil {
 		return err
 	}
-	if len(w.events) > len(events) {
+	if len(w.events) > run.first+len(done) {
 		return notSupported("a function that writes is not supported in a query on a table that another part of the statement changes").
 			WithHint("Use several statements in a transaction.")
 	}
-	w.watching = false
-	defer func() { w.watching = true }()
-	return run.t.repeat(&done)
+	undone := make([]rowEvent, 0, len(done))
+	for _, e := range slices.Backward(done) {
+		undone = append(undone, rowEvent{table: e.table, oldNumber: e.newNumber, newNumber: e.oldNumber, old: e.new, new: e.old})
+	}
+	_, err := w.restoreRows(undone)
+	return err
 }
 
 // rowByRow executes a step for each of rows. It tries those whose key is taken again, backwards, as long as some succeed.

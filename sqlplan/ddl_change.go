@@ -54,7 +54,12 @@ func (r *resolver) createTrigger(s *createTrigger) *Plan {
 	if r.err != nil {
 		return &Plan{}
 	}
-	return r.schemaPlan("CREATE TRIGGER", func(p *printer) { p.trigger(s, rel) })
+	plan := r.schemaPlan("CREATE TRIGGER", func(p *printer) { p.trigger(s, rel) })
+	if next := *rel; rel.Kind == View {
+		next.AddTrigger(plan.SQL)
+		plan.edits = []edit{{rel.Name, &next}}
+	}
+	return plan
 }
 
 // triggerStatement resolves a statement in a trigger's body, and refuses what SQLite does not support there.

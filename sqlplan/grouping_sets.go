@@ -72,7 +72,7 @@ func (p *parser) groupingElement(c *selectCore) (sets [][]int) {
 // addKeys adds an expression, or those of a list in parentheses, to c.group.
 func (c *selectCore) addKeys(e expr) (positions []int) {
 	list, ok := e.(*row)
-	if !ok || len(list.items) < 2 || slices.ContainsFunc(list.items, func(e expr) bool { _, ok := e.(*star); return ok }) {
+	if !ok || len(list.items) < 2 || slices.ContainsFunc(list.items, isStar) {
 		c.group = append(c.group, e)
 		return []int{len(c.group) - 1}
 	}

@@ -165,7 +165,7 @@ func (p *parser) assignment() []assignment {
 	p.expectOp("(")
 	values := commaList(p, p.valueOrDefault)
 	p.expectOp(")")
-	if parts == nil && slices.ContainsFunc(values, func(e expr) bool { _, ok := e.(*star); return ok }) {
+	if parts == nil && slices.ContainsFunc(values, isStar) {
 		return []assignment{{columns: columns, sub: &query{pos: pos, core: selection(values, nil, nil).core}}}
 	}
 	if len(values) != len(columns) {

@@ -24,12 +24,11 @@ func newReferences() *references {
 
 // references returns what SQL refers to.
 func (r *resolver) references(write func(*printer)) *references {
-	refs := newReferences()
-	r.print(func(p *printer) {
-		p.refs = refs
-		write(p)
-	})
-	return refs
+	p := &printer{refs: newReferences()}
+	if write(p); p.full() {
+		r.tooComplex(0)
+	}
+	return p.refs
 }
 
 // relations returns the tables and views that the SQL has in a FROM.

@@ -8,8 +8,7 @@ import (
 	"github.com/quorate/quorate/sqlplan/pgtype"
 )
 
-// target resolves the table that a statement writes to. It can also be a view with an INSTEAD OF trigger. SQLite
-// reports an error if there is none.
+// target resolves the table or view that a statement writes to.
 func (r *resolver) target(t *tableRef) *rangeItem {
 	rel := r.relation(t)
 	if rel == nil {
@@ -40,6 +39,9 @@ func systemName(name string) bool {
 
 // targetColumn returns the index of a column that a statement assigns to.
 func (r *resolver) targetColumn(item *rangeItem, n nameAt) (index int) {
+	if item.views != nil {
+		return r.viewColumn(item, n)
+	}
 	for i := range item.columns {
 		if sameName(item.columns[i].name, n.name) {
 			return i
@@ -132,10 +134,11 @@ func (r *resolver) defaultOf(pos int, item *rangeItem, column int) expr {
 
 func (r *resolver) insert(s *insertStatement) []outColumn {
 	defer r.with(s.with, nil)()
-	item := r.target(s.target)
+	item := r.writtenTable(s.target, "insert")
 	if r.err != nil {
 		return nil
 	}
+	s.nameViewColumns(item)
 	r.wholeColumns(s, item)
 	columns := r.insertColumns(s, item)
 	if r.err != nil {
@@ -367,7 +370,7 @@ func (r *resolver) conflict(c *onConflict, item *rangeItem) {
 			r.fail(c.pos, errcode.ObjectNotInPrerequisiteState, "ON CONFLICT does not support deferrable unique constraints/exclusion constraints as arbiters")
 		}
 	}
-	bare := &scope{items: []*rangeItem{item}, clause: "ON CONFLICT", bare: true}
+	bare := &scope{items: []*rangeItem{item.named()}, clause: "ON CONFLICT", bare: true}
 	for i := range c.target {
 		c.target[i].x = r.expr(c.target[i].x, bare)
 		if ref, ok := c.target[i].x.(*columnRef); ok && ref.col != nil {
@@ -390,9 +393,12 @@ func (r *resolver) conflict(c *onConflict, item *rangeItem) {
 		return
 	}
 	excluded := relationItem(item.relation, "excluded")
+	if item.views != nil {
+		excluded.seenThrough(item.views.chain, "excluded")
+	}
 	// excluded is in an outer scope, so that unqualified names mean the target's columns.
-	outer := &scope{parent: r.outer, items: []*rangeItem{excluded}}
-	sc := &scope{parent: outer, items: []*rangeItem{item}, clause: "UPDATE"}
+	outer := &scope{parent: r.outer, items: []*rangeItem{excluded.named()}}
+	sc := &scope{parent: outer, items: []*rangeItem{item.named()}, clause: "UPDATE"}
 	c.update = r.sets(c.update, item, sc)
 	if c.filter != nil {
 		c.filter = r.boolean(r.expr(c.filter, sc), "WHERE")
@@ -518,11 +524,11 @@ func (r *resolver) setQuery(a *assignment, item *rangeItem, columns []int, sc *s
 
 func (r *resolver) update(s *updateStatement) []outColumn {
 	defer r.with(s.with, nil)()
-	item := r.target(s.target)
+	item := r.writtenTable(s.target, "update")
 	if r.err != nil {
 		return nil
 	}
-	sc := &scope{parent: r.outer, items: []*rangeItem{item}, clause: "UPDATE"}
+	sc := &scope{parent: r.outer, items: []*rangeItem{item.named()}, clause: "UPDATE"}
 	r.from(s.from, sc)
 	s.sets = r.sets(s.sets, item, sc)
 	s.readsOwn = item.relation.Kind == Table && slices.ContainsFunc(r.reads, func(rel *Relation) bool { return rel == item.relation || rel.Kind == View })
@@ -530,6 +536,7 @@ func (r *resolver) update(s *updateStatement) []outColumn {
 		sc.clause = "WHERE"
 		s.where = r.boolean(r.expr(s.where, sc), "WHERE")
 	}
+	s.where = item.restricted(s.where)
 	r.separateRoutines(s, item.relation)
 	defer r.noteOneRow(s.where, item)
 	cols, notes := r.returning(&s.returning, item, sc.items[1:], func(attribute int16) bool { return !s.changes(item, attribute) })
@@ -552,11 +559,11 @@ func (r *resolver) noteOneRow(where expr, item *rangeItem) {
 
 func (r *resolver) delete(s *deleteStatement) []outColumn {
 	defer r.with(s.with, nil)()
-	item := r.target(s.target)
+	item := r.writtenTable(s.target, "delete")
 	if r.err != nil {
 		return nil
 	}
-	sc := &scope{parent: r.outer, items: []*rangeItem{item}, clause: "WHERE"}
+	sc := &scope{parent: r.outer, items: []*rangeItem{item.named()}, clause: "WHERE"}
 	r.from(s.using, sc)
 	if s.where != nil {
 		s.where = r.boolean(r.expr(s.where, sc), "WHERE")
@@ -564,6 +571,7 @@ func (r *resolver) delete(s *deleteStatement) []outColumn {
 	if s.using != nil && (item.relation.Kind != Table || item.relation.WithoutRowid || item.rowidName() == "") {
 		r.unsupported(s.target.pos, "DELETE USING on a table without row ids").WithHint("Use WHERE … IN (SELECT …).")
 	}
+	s.where = item.restricted(s.where)
 	r.deleteTriggers(s, item)
 	defer r.noteOneRow(s.where, item)
 	cols, notes := r.returning(&s.returning, item, sc.items[1:], func(int16) bool { return true })

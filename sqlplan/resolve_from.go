@@ -68,7 +68,13 @@ func (r *resolver) subqueryItem(x *subqueryRef) *rangeItem {
 	return item
 }
 
+// maxFromItems is more than SQLite accepts, even if each join is an item too.
+const maxFromItems = 600
+
 func (r *resolver) addItem(item *rangeItem, pos int, sc *scope) {
+	if len(sc.items) == maxFromItems {
+		r.fail(pos, errcode.StatementTooComplex, "too many tables in FROM")
+	}
 	for _, other := range sc.items {
 		if item.name != "" && sameName(other.name, item.name) && (other.relation == nil || item.relation == nil || sameName(other.emit, item.emit)) {
 			r.fail(pos, errcode.DuplicateAlias, "table name \"%s\" specified more than once", item.name)

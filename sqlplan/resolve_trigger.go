@@ -29,7 +29,7 @@ func (r *resolver) beforeTriggers(rel *Relation, event string, columns []string)
 
 // noteChange records a change for the interpreter, and returns its BEFORE ROW triggers.
 func (r *resolver) noteChange(rel *Relation, event string, columns []string) []*RoutineTrigger {
-	if r.err != nil || r.schema.Routines == nil || r.stored != "" {
+	if r.err != nil || r.schema.Routines == nil || r.stored != "" || r.stepped { // see stepWriter.fireTriggers
 		return nil
 	}
 	if r.schema.Routines.TriggersOn(rel.Name) != nil {
@@ -134,11 +134,7 @@ func (r *resolver) updateTriggers(list []assignment, item *rangeItem) []assignme
 		return list
 	}
 	old, values := item.columnValues(), item.columnValues()
-	for _, a := range list {
-		if a.sub != nil {
-			r.unsupported(a.sub.pos, "SET (…) = (SELECT …) on a table with a BEFORE UPDATE trigger").WithHint("Use UPDATE … FROM.")
-			return list
-		}
+	for _, a := range assignmentsOf(assignedValues(list)) {
 		values[rel.column(a.columns[0].name)] = a.x
 	}
 	columns := r.assignedColumns(rel, triggers, names)

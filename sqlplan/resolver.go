@@ -193,8 +193,9 @@ type rangeItem struct {
 	xmax     *rangeColumn
 	zoned    expr // resolver.zonedView
 	xmaxUsed bool
-	covered  bool         // a join has its columns: only qualified names find them here
-	whole    *rangeColumn // of a function: its result, which the item's name stands for
+	views    *writtenViews // of a statement's target
+	covered  bool          // a join has its columns: only qualified names find them here
+	whole    *rangeColumn  // of a function: its result, which the item's name stands for
 }
 
 type rangeColumn struct {

@@ -30,7 +30,7 @@ func (r *resolver) returning(list *[]selectItem, item *rangeItem, others []*rang
 		r.unsupported((*list)[0].x.base().pos, "RETURNING of a full text index").WithHint("SELECT the rows in the same transaction.")
 		return nil, nil
 	}
-	sc := &scope{parent: r.outer, items: append([]*rangeItem{item}, others...), clause: "RETURNING"}
+	sc := &scope{parent: r.outer, items: append([]*rangeItem{item.named()}, others...), clause: "RETURNING"}
 	cols := r.items(list, sc)
 	if r.err != nil {
 		return cols, nil

@@ -120,6 +120,7 @@ type Relation struct {
 	constraints []Constraint
 	sql         string   // the declaration
 	keys        []string // the folded names of constraints that have an index
+	instead     []string // the events for which a view has triggers
 }
 
 // ReadDeclaration finds the constraints of a table, and the relations that rel depends on: those that foreign keys

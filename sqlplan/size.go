@@ -19,6 +19,12 @@ const (
 	measuredHeight = 4
 )
 
+// Planning takes quadratic time for the columns and constraints of a table, and for the actions of ALTER TABLE.
+const (
+	maxTableElements = 1600
+	maxAlterActions  = 400
+)
+
 // sizes are what the resolver has measured.
 type sizes struct {
 	height int // of the highest operand so far

@@ -324,7 +324,7 @@ func (r *resolver) finish(kind Kind, tag string, print func(*printer)) *Plan {
 
 // print returns SQL with the numbers of the statement's parameters.
 func (r *resolver) print(print func(*printer)) string {
-	p := &printer{buf: make([]byte, 0, len(r.src)+64), args: len(r.params), sessions: r.sessions, types: r.schema.Types, decimals: r.hasDecimals(), stored: r.stored != ""}
+	p := &printer{buf: make([]byte, 0, min(len(r.src), 4096)+64), args: len(r.params), sessions: r.sessions, types: r.schema.Types, decimals: r.hasDecimals(), stored: r.stored != ""}
 	if print(p); p.full() {
 		r.fail(0, errcode.ProgramLimitExceeded, "the statement takes more than %d MiB in SQLite's SQL", maxSQLBytes>>20).
 			WithHint("Send large values as parameters.")

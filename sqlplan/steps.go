@@ -226,8 +226,40 @@ func (w *stepWriter) read(step Step, own *with, q *query, columns int) (rows []f
 // write adds INSERT, UPDATE or DELETE as a step.
 func (w *stepWriter) write(step Step, own *with, target *tableRef, s statement) {
 	step.Writes = target.item.relation.Name
+	w.fireTriggers(s)
 	w.addWith(step, own, func(p *printer) { p.change(s) })
 	w.written = append(w.written, target.item.relation)
+}
+
+// fireTriggers makes a change call the functions of its triggers. The resolver has left that out, because the queries before the change
+// see an earlier state, and rows that it does not write.
+func (w *stepWriter) fireTriggers(s statement) {
+	r := w.r
+	if !r.stepped || r.schema.Routines == nil {
+		return
+	}
+	r.stepped = false
+	defer func() { r.stepped = true }()
+	switch x := s.(type) {
+	case *insertStatement:
+		item := x.target.item
+		var columns []int
+		for _, c := range x.columns {
+			columns = append(columns, item.relation.column(c.name))
+		}
+		x.columns = nil
+		for _, i := range r.insertTriggers(x, item, columns) {
+			x.columns = append(x.columns, nameAt{name: item.columns[i].emit})
+		}
+		if x.conflict != nil && x.conflict.update != nil {
+			x.conflict.update = r.updateTriggers(x.conflict.update, item)
+		}
+	case *updateStatement:
+		x.sets = r.updateTriggers(x.sets, x.target.item)
+		r.separateRoutines(x, x.target.item.relation)
+	case *deleteStatement:
+		r.deleteTriggers(x, x.target.item)
+	}
 }
 
 // statement adds the steps of a statement. A change that could see earlier ones becomes a query, and a change that reads its rows.

@@ -94,7 +94,7 @@ func (r *resolver) replaceView(pos int, old, next *Relation, created *Plan) *Pla
 	if slices.Contains(r.schema.sources(next), old) {
 		r.fail(pos, errcode.InvalidObjectDefinition, "view \"%s\" would read itself", old.Name)
 	}
-	next.Name, next.OID = old.Name, old.OID
+	next.Name, next.OID, next.instead = old.Name, old.OID, old.instead
 	return r.redeclareView("CREATE VIEW", next, created.Types...)
 }
 

@@ -81,6 +81,19 @@ func (p *parser) withQuery() *cte {
 	return c
 }
 
+// recursiveView reads CREATE RECURSIVE VIEW as a view of a recursive query with its name.
+func (p *parser) recursiveView(replace bool) statement {
+	s := p.createView(replace).(*createView)
+	at := s.target.pos
+	if s.columns == nil {
+		p.stop(p.fail(at, errcode.SyntaxError, "a recursive view needs the names of its columns"))
+	}
+	c := &cte{pos: at, name: s.target.name, columns: plain(s.columns), query: s.query}
+	s.query = wrapQuery(s.query)
+	s.query.with, s.query.core.from[0] = &with{recursive: true, ctes: []*cte{c}}, &tableRef{pos: at, name: c.name}
+	return s
+}
+
 // changeAfter reads INSERT, UPDATE or DELETE after its WITH. It returns nil if none begins here.
 func (p *parser) changeAfter(w *with) statement {
 	switch {
