@@ -209,7 +209,7 @@ func (s *session) planText(text string, types []uint32) (string, *sqlplan.Plan, 
 			return "", nil, nil, errcode.Newf(errcode.FeatureNotSupported, "a volatile function in an argument of EXECUTE is not supported")
 		}
 	}
-	if text, err = sqlplan.WithArguments(st.text, st.types, x.Args, s.server.MaxMessageBytes); err == nil {
+	if text, err = schema.WithArguments(s.env.options(nil).Path, st.text, st.types, x.Args, s.server.MaxMessageBytes); err == nil {
 		text = x.Before + strings.TrimRight(text, "; \t\r\n") + x.After
 		plan, schema, err = s.planStatement(text, nil)
 	}

@@ -342,6 +342,7 @@ type outColumn struct {
 	emit    string // in SQLite's SQL; unique in the query
 	typ     pgtype.Type
 	notNull bool
+	domain  uint32 // as Column.Domain
 	// The table column that it shows, for RowDescription.
 	relation  uint32
 	attribute int16

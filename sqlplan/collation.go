@@ -30,10 +30,16 @@ func (r *resolver) collation(oid uint32) string {
 func (r *resolver) comparedBy(x expr, op string) expr {
 	oid := x.base().typ.OID
 	name := r.collation(oid)
-	if name == "" || isEquality(op) && (pgtype.IsEnum(oid) || oid == pgtype.JSONB) {
+	if name == "" || isEquality(op) && (pgtype.IsEnum(oid) || oid == pgtype.JSONB && isTableColumn(x)) {
 		return x
 	}
 	return &collated{node: *x.base(), x: x, collation: name}
+}
+
+// isTableColumn reports whether an expression is a column of a table. Those of jsonb have no collation, and neither have their indexes.
+func isTableColumn(e expr) bool {
+	x, ok := e.(*columnRef)
+	return ok && x.from != nil && x.from.relation != nil
 }
 
 // sortBy completes an item of ORDER BY whose expression is resolved.

@@ -79,7 +79,7 @@ func (r *resolver) createTableAs(s *createTableAs) *Plan {
 	table := &createTable{target: s.target, warnings: s.warnings}
 	insert := &insertStatement{target: s.target, source: s.again}
 	for i, c := range cols {
-		d := columnDef{nameAt: nameAt{s.target.pos, c.name}, typ: c.typ.Shown()}
+		d := columnDef{nameAt: nameAt{s.target.pos, c.name}, typ: c.typ.Shown(), domain: c.domain}
 		if i < len(s.columns) {
 			d.nameAt = s.columns[i]
 		}

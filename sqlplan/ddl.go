@@ -198,6 +198,7 @@ func (r *resolver) createTable(s *createTable) *Plan {
 	if len(s.columns) == 0 && r.allKnow(s.target.pos, "a table without columns") {
 		s.columns = []columnDef{noColumnDef(s.target.pos)}
 	}
+	r.checkRowTypeName(s.target)
 	r.stored = "a table's definition"
 	t := r.newTable(s)
 	if r.err != nil {
@@ -624,7 +625,9 @@ func (r *resolver) createIndex(s *createIndex) *Plan {
 		parts[i] = freeName(name, func(name string) bool { return slices.Contains(parts[:i], name) })
 		c.x = r.expr(c.x, sc)
 		if r.err == nil && !isEmptyMethod(s.method) {
-			r.sortable(c.x)
+			if r.sortable(c.x); c.x.base().typ.OID == pgtype.JSONB {
+				c.x = r.comparedBy(c.x, "=")
+			}
 		}
 		if x := unconverted(c.x); x != nil {
 			c.x = x
@@ -724,7 +727,7 @@ func (r *resolver) createView(s *createView) *Plan {
 		if c.typ.OID == pgtype.Unknown {
 			c.typ = pgtype.Of(pgtype.Text)
 		}
-		rel.Columns = append(rel.Columns, Column{Name: c.name, Type: viewColumnType(c.typ)})
+		rel.Columns = append(rel.Columns, Column{Name: c.name, Type: viewColumnType(c.typ), Domain: c.domain})
 	}
 	plan := r.schemaPlan("CREATE VIEW", func(p *printer) {
 		p.w("CREATE VIEW ")

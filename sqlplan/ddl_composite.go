@@ -68,6 +68,17 @@ func (r *resolver) storable(pos int, name string, t pgtype.Type) {
 	}
 }
 
+// checkRowTypeName refuses a new table whose row type would have the name of another type.
+func (r *resolver) checkRowTypeName(name *tableRef) {
+	switch t := r.schema.Types.Named(name.name); {
+	case t == nil:
+	case t.Kind == CompositeType:
+		r.fail(name.pos, errcode.DuplicateTable, "relation \"%s\" already exists", t.Name)
+	default:
+		r.fail(name.pos, errcode.DuplicateObject, "type \"%s\" already exists", t.Name)
+	}
+}
+
 // viewColumnType returns the type that a view's column is stored with. The row type of a table becomes record: the table may change.
 func viewColumnType(t pgtype.Type) pgtype.Type {
 	switch {

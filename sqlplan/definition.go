@@ -69,8 +69,11 @@ type IndexKey struct {
 // Comments in stored declarations say what SQLite does not distinguish, for those who read the definitions.
 
 // writtenNames are functions that are stored as another one, with their name in a comment after the call.
-var writtenNames = words("current_timestamp", "char_length", "character_length", "uuid_generate_v4",
+var writtenNames = words(joinedRowComment, "current_timestamp", "char_length", "character_length", "uuid_generate_v4",
 	"clock_timestamp", "statement_timestamp", "transaction_timestamp")
+
+// joinedRowComment follows the whole row of a table in the CASE that makes it NULL if an outer join has found none.
+const joinedRowComment = "joined row"
 
 // serialComment follows AUTOINCREMENT if the column was declared as serial and not as an identity column.
 const serialComment = "serial"

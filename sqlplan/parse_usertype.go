@@ -131,15 +131,16 @@ func (p *parser) typeNamed(name string, quoted bool, schema string, builtIn func
 
 // userTypeNamed returns the user-defined type or the row type with a name, 0 if there is none.
 func (p *parser) userTypeNamed(schema, name string) uint32 {
-	for _, stored := range p.path.candidates(schema, name) {
+	named := func(stored string) uint32 {
 		if t := p.types.Named(stored); t != nil {
 			return t.OID()
 		}
 		if p.tables != nil && p.tables.find(stored).hasRowType() {
 			return p.tables.find(stored).RowType()
 		}
+		return 0
 	}
-	return 0
+	return named(p.path.find(schema, name, func(stored string) bool { return named(stored) != 0 }))
 }
 
 // named replaces the object ids of user-defined types in an error by their names.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/errcode"
+	"github.com/quorate/quorate/sqlplan/pgfunc"
 	"github.com/quorate/quorate/sqlplan/pgtype"
 )
 
@@ -70,7 +71,7 @@ func (p *parser) execute() *sessionStatement {
 
 // WithArguments returns the text of a prepared statement with expressions in place of its parameters. It can have up to
 // maxBytes.
-func WithArguments(text string, types []uint32, args []string, maxBytes int) (string, error) {
+func (s *Schema) WithArguments(path SearchPath, text string, types []uint32, args []string, maxBytes int) (string, error) {
 	var b strings.Builder
 	l := lexer{src: text}
 	for copied := 0; ; {
@@ -92,7 +93,11 @@ func WithArguments(text string, types []uint32, args []string, maxBytes int) (st
 		}
 		arg := "(" + args[n-1] + ")"
 		if oid := types[n-1]; oid != 0 {
-			arg = "CAST(" + arg + " AS " + pgtype.Format(pgtype.Of(oid)) + ")"
+			name := pgtype.Format(pgtype.Of(oid))
+			if pgtype.IsUserDefined(oid) {
+				name = pgfunc.Qualify(s.nameTypes(name, SchemaMark), s.along(path).qualifiers(nil))
+			}
+			arg = "(CAST(" + arg + " AS " + name + "))"
 		}
 		if b.Len()+len(arg) > maxBytes {
 			return "", errcode.Newf(errcode.ProgramLimitExceeded, "the statement with its arguments takes more than %d bytes", maxBytes)

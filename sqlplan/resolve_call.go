@@ -60,7 +60,11 @@ func (r *resolver) call(x *call, sc *scope) expr {
 		return x
 	}
 	if len(x.args) == 1 && !r.matchesAny(candidates, x) {
-		if to, ok := castNamed(x); ok {
+		t := x.args[0].base().typ
+		if i := r.fieldNumber(t, x.name); i >= 0 {
+			return r.rowField(x.args[0], i)
+		}
+		if to, ok := castNamed(x); ok && !pgtype.IsRow(t.OID) {
 			return r.coerce(x.args[0], to, explicit)
 		}
 	}

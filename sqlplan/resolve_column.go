@@ -44,6 +44,8 @@ func (r *resolver) column(x *columnRef, sc *scope) expr {
 		if e := r.wholeRow(x.pos, x.column, sc); e != nil {
 			return e
 		}
+	} else if e := r.rowFunction(x, sc); e != nil {
+		return e
 	}
 	r.noColumn(x, sc)
 	return x

@@ -18,6 +18,9 @@ func (r *resolver) binary(x *binary) expr {
 	if e := r.declaredOperator(x.pos, x.op, x.l, x.r); e != nil {
 		return e
 	}
+	if name := rowOperators[x.op]; name != "" && pgtype.IsRow(x.l.base().typ.OID) {
+		return r.callOwn(x.pos, name, x.l, x.r)
+	}
 	if e := r.jsonOperator(x); e != nil {
 		return e
 	}

@@ -203,6 +203,9 @@ func (r *resolver) items(list *[]selectItem, sc *scope) []outColumn {
 // outColumn describes a result column. isColumn is set if it was written as a column, without a cast.
 func (r *resolver) outColumn(item *selectItem, name string, isColumn bool) outColumn {
 	col := outColumn{name: name, typ: item.x.base().typ, notNull: notNull(item.x)}
+	if _, isCall := item.x.(*emitCall); isColumn || isCall {
+		_, col.domain = r.schema.Types.BaseType(r.declaredType(item.x))
+	}
 	if x, ok := item.x.(*columnRef); ok && isColumn && x.from != nil && x.from.relation != nil && x.col.attribute > 0 {
 		col.relation, col.attribute = x.from.relation.OID, x.col.attribute
 	}
@@ -461,7 +464,7 @@ func (r *resolver) setOperation(s *setOperation, outer *scope) []outColumn {
 			return nil
 		}
 		want[i] = t
-		cols[i].typ, cols[i].relation, cols[i].attribute = t, 0, 0
+		cols[i].typ, cols[i].domain, cols[i].relation, cols[i].attribute = t, 0, 0, 0
 		cols[i].notNull = left[i].notNull && right[i].notNull
 	}
 	s.left = r.coerceQuery(s.left, want, implicit)

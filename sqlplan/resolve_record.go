@@ -120,6 +120,7 @@ func (r *resolver) wholeRow(pos int, name string, sc *scope) expr {
 		}
 		x := r.newRow(pos, t, columns)
 		if item.optional && len(columns) > 0 {
+			x.(*emitCall).written = joinedRowComment
 			return &caseExpr{node: *x.base(), whens: []when{{item.present(pos), x}}}
 		}
 		return x
@@ -182,6 +183,16 @@ func (r *resolver) fieldNumber(t pgtype.Type, name string) int {
 	return slices.IndexFunc(fields, func(f pgtype.Field) bool { return f.Name == name })
 }
 
+// rowFunction resolves t.f where f is no column, but a user's function of the row (manual, section 8.16.5). It returns nil if it is none.
+func (r *resolver) rowFunction(x *columnRef, sc *scope) expr {
+	if len(r.routinesNamed("", x.column)) > 0 {
+		if whole := r.wholeRow(x.pos, x.table, sc); whole != nil && pgtype.IsRow(whole.base().typ.OID) {
+			return r.call(&call{node: x.node, name: x.column, args: []expr{whole}}, sc)
+		}
+	}
+	return nil
+}
+
 // field resolves (x).name.
 func (r *resolver) field(x *fieldOf, sc *scope) expr {
 	inner := r.expr(x.x, sc)
@@ -190,6 +201,8 @@ func (r *resolver) field(x *fieldOf, sc *scope) expr {
 	case r.err != nil:
 	case i >= 0:
 		return r.rowField(inner, i)
+	case len(r.routinesNamed("", x.name)) > 0:
+		return r.call(&call{node: x.node, name: x.name, args: []expr{inner}}, sc)
 	case t.OID == pgtype.Record:
 		r.fail(inner.base().pos, errcode.UndefinedColumn, "could not identify column \"%s\" in record data type", x.name)
 	case pgtype.IsRow(t.OID):
@@ -376,6 +389,9 @@ func (r *resolver) similarRows(pos int, a, b pgtype.Type) {
 		r.fail(pos, errcode.DatatypeMismatch, "cannot compare record types with different numbers of columns").Position = 0
 	}
 }
+
+// rowOperators are the functions of the operators of rows, besides comparisons.
+var rowOperators = map[string]string{"*=": "record_image_eq", "*<>": "record_image_ne"}
 
 // allTuples reports whether all expressions are row constructors.
 func allTuples(list ...expr) bool {

@@ -593,6 +593,9 @@ func (d *shower) inQuery(x *in) shown {
 }
 
 func (d *shower) caseExpr(x *caseExpr, as uint32) shown {
+	if whole, ok := d.joinedRow(x); ok {
+		return whole
+	}
 	if field, typ := jsonText(x); field != nil {
 		return d.jsonField(field, typ)
 	}

@@ -82,6 +82,15 @@ func (d *shower) row(x *call) shown {
 	return shown{text: table + ".*", typ: pgtype.Record}
 }
 
+// joinedRow shows the CASE that resolver.wholeRow writes for a table of an outer join. ok is false for others.
+func (d *shower) joinedRow(x *caseExpr) (out shown, ok bool) {
+	c, isCall := x.whens[0].then.(*call)
+	if !isCall || c.name != "q_row" || c.written != joinedRowComment {
+		return out, false
+	}
+	return d.row(c), true
+}
+
 // jsonAggregate shows what resolver.jsonAggregate writes.
 func (d *shower) jsonAggregate(x *call) shown {
 	list, ok := x.args[0].(*call)

@@ -16,7 +16,7 @@ import (
 // CollationPrefix begins the names of the collations by which types are compared.
 const CollationPrefix = "q_"
 
-// JSONBCollation orders jsonb. Equality, keys and indexes compare its bytes.
+// JSONBCollation compares jsonb.
 const JSONBCollation = CollationPrefix + "jsonb"
 
 // TypeCollation returns the name of the collation by which values of a type are compared, "" if their bytes are. Those of enums are

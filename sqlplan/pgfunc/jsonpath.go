@@ -1,7 +1,6 @@
 package pgfunc
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
@@ -75,13 +74,14 @@ func evaluatePath(f pathResult, silent bool) impl {
 // likeRegex matches a text with the flags of XQuery: with s a dot matches a line feed, and with m an anchor does.
 func likeRegex(ctx Context, text []byte, pattern, flags string) (bool, error) {
 	own := map[string]string{"": "p", "s": "s", "m": "n", "sm": "w"}[strings.Trim(flags, "ixq")]
+	if strings.Contains(flags, "q") {
+		own = "q"
+	}
 	if strings.Contains(flags, "i") {
 		own += "i"
 	}
-	if strings.Contains(flags, "q") {
-		pattern = regexp.QuoteMeta(pattern)
-	}
-	return regexpMatch(ctx, value.String(pattern), value.TextBytes(text), own)
+	v, err := callRegex(regexCall{flags: own}, nil, (*regexCall).like)(ctx, []value.Value{value.TextBytes(text), value.String(pattern)})
+	return v.Int() != 0, err
 }
 
 func pathExists(_ Context, q *pgjson.Query) (value.Value, error) {

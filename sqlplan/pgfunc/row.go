@@ -17,6 +17,8 @@ var rowFunctions = []entry{
 	{"quorate_row_field(record, int4, text) any = q_row_field; level1", rowField},
 	{"quorate_row_set(record, text, int4, any) record = q_row_set; null level1", setField},
 	{"quorate_row_is(record, bool) bool = q_row_is; null level1", rowIs},
+	{"record_image_eq(record, record) bool = q_row_same; level1", sameRows(true)},
+	{"record_image_ne(record, record) bool = q_row_differs; level1", sameRows(false)},
 	{"quorate_convert(any, oid, text, bool, text, text) any = q_convert; null level1", convert},
 	{"row_to_json(record) json = q_row_to_json; types zone level1", rowToJSON},
 	{"row_to_json(record, bool) json = q_row_to_json; types zone level1", rowToJSON},
@@ -93,6 +95,21 @@ func rowIs(ctx Context, args []value.Value) (value.Value, error) {
 	}
 	r, err := readRow(ctx, args[0])
 	return value.Bool(!slices.ContainsFunc(r.Values, func(v value.Value) bool { return v.IsNull() != null })), err
+}
+
+// sameRows returns the operator *= or *<>, which compares the stored forms of fields. So they need no equality of their own.
+func sameRows(same bool) impl {
+	return func(ctx Context, args []value.Value) (value.Value, error) {
+		a, err := readRow(ctx, args[0])
+		if err != nil {
+			return value.Value{}, err
+		}
+		b, err := readRow(ctx, args[1])
+		if err == nil && !slices.EqualFunc(a.Fields, b.Fields, func(f, g pgtype.Field) bool { return f.Type.OID == g.Type.OID }) {
+			return fail(errcode.DatatypeMismatch, "cannot compare records with different column types")
+		}
+		return value.Bool(slices.EqualFunc(a.Values, b.Values, value.Value.Equal) == same), err
+	}
 }
 
 // Describe returns the description of a type as an argument of q_convert and similar functions.
