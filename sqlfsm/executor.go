@@ -112,7 +112,11 @@ func (x *executor) runPlain(s *statement, result *value.Result, collect, alone b
 
 // execute steps through a statement.
 func (x *executor) execute(p *prepared, s *statement, result *value.Result, collect bool) error {
-	if err := p.Bind(s.args); err != nil {
+	args := s.args
+	if n := p.Parameters(); n < len(args) && x.meta.level >= feature.ClockReset { // the statement does not depend on the last ones
+		args = args[:n]
+	}
+	if err := p.Bind(args); err != nil {
 		return err
 	}
 	if err := x.useFullText(p, s); err != nil {

@@ -21,19 +21,19 @@ func (r *resolver) onlyHere(pos int, what string) bool {
 		r.unsupported(pos, "%s in %s", what, r.stored)
 	case r.everywhere():
 		r.notYet(pos, what+" in a statement that writes")
-	case r.write:
-		r.settings = append(r.settings, Setting{Name: what})
+	case r.write && r.localUse.name == "":
+		r.localUse = nameAt{name: what, pos: pos}
 	}
 	return r.err == nil
 }
 
 // keepLocal completes the plan of a statement that writes, if it uses what only this node has.
 func (r *resolver) keepLocal(plan *Plan) {
-	if r.err != nil || r.settings == nil {
+	if r.err != nil || r.localUse.name == "" {
 		return
 	}
 	if plan.Schema || plan.Kind == CopyIn {
-		r.fail(0, errcode.FeatureNotSupported, "%s is not supported in this statement", r.settings[0].Name).
+		r.fail(r.localUse.pos, errcode.FeatureNotSupported, "%s is not supported in this statement", r.localUse.name).
 			WithHint("Ask for it first, and give the statement the answer.")
 		return
 	}

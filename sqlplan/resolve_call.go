@@ -124,6 +124,9 @@ func (r *resolver) plannerFunction(x *call, sc *scope) (expr, bool) {
 		case "grouping":
 			return r.groupingCall(x, sc), true
 		case "current_user", "session_user", "user", "current_role":
+			if r.inSessionDefault() {
+				return &emitCall{node: node{x.pos, pgtype.Of(pgtype.Name)}, name: "current_setting", args: []expr{text(x.pos, userSetting)}}, true
+			}
 			return r.session(x.pos, CurrentUser), true
 		}
 		return nil, false
@@ -305,7 +308,7 @@ func (r *resolver) notYet(pos int, what string) {
 // callsSession records a call of a function that needs the client's session, and reports whether it can be called here.
 func (r *resolver) callsSession(x *call) bool {
 	r.calls = r.calls || x.name != "current_setting" // which changes nothing
-	return r.onlyHere(x.pos, x.name+"()")
+	return x.name == "current_setting" && r.inSessionDefault() || r.onlyHere(x.pos, x.name+"()")
 }
 
 func (r *resolver) matchesAny(candidates []*pgfunc.Function, x *call) bool {

@@ -36,7 +36,7 @@ var sessionTables = map[string]struct {
 	value   SessionValue
 	columns string
 }{
-	"quorate_settings":   {Settings, "name setting description changeable"},
+	"quorate_settings":   {Settings, "name setting description context unit source initial reset"},
 	"quorate_activity":   {Activity, "pid usename application_name client_addr client_port backend_start xact_start query_start state_change wait_event_type wait_event state query datid datname"},
 	"quorate_locks":      {Locks, "pid locktype relation classid objid objsubid mode granted blockers"},
 	"quorate_cursors":    {Cursors, "name statement holdable is_binary scrollable created"},

@@ -45,7 +45,7 @@ type resolver struct {
 	local    bool        // Plan.Local
 	calls    bool        // Plan.Calls
 	acts     bool        // a function was called that does more than to return a result
-	settings []Setting   // Plan.Settings
+	localUse nameAt      // the first reason for which a statement that writes is local
 	locking  bool        // a query has a locking clause
 	affinity bool        // the result of a query is compared by SQLite's rules for values without a type
 	dropped  []*Relation // by this DROP or TRUNCATE
@@ -132,10 +132,8 @@ func (r *resolver) session(pos int, which SessionValue) expr {
 	case BackendPID, InRecovery, Settings, Channels, Activity, Locks, Cursors, Statements, Copies, StartTime:
 		local = true
 	}
-	r.local = r.local || local
-	if r.write && local {
-		r.unsupported(pos, "%s in a statement that writes", sessionNames[which]).
-			WithHint("Its value differs between nodes.")
+	if local {
+		r.onlyHere(pos, sessionNames[which])
 	}
 	found := false
 	for _, s := range r.sessions {

@@ -1,8 +1,10 @@
 -- Views of the session and the server.
 
 CREATE VIEW pg_catalog.pg_settings AS
-SELECT s.name, s.setting, NULL, 'Quorate', s.description, NULL, CASE WHEN s.changeable = '1' THEN 'user' ELSE 'internal' END, 'string',
-  'default', NULL, NULL, NULL, s.setting, s.setting, NULL, NULL, false
+SELECT s.name, s.setting, nullif(s.unit, ''), 'Quorate', s.description, NULL, s.context,
+  CASE WHEN s.initial IN ('on', 'off') THEN 'bool' WHEN s.name LIKE '%_cost' OR s.initial ~ '^[0-9]+[.][0-9]+$' THEN 'real'
+    WHEN s.initial ~ '^-?[0-9]+$' THEN 'integer' ELSE 'string' END,
+  s.source, NULL, NULL, NULL, s.initial, s.reset, NULL, NULL, false
 FROM quorate_settings() s;
 
 CREATE VIEW pg_catalog.pg_timezone_names AS

@@ -121,6 +121,7 @@ func init() {
 		enumFunctions,
 		rowFunctions,
 		catalogFunctions,
+		extensionFunctions,
 		sessionFunctions,
 		notifyFunctions, validityFunctions,
 		hashFunctions,
