@@ -408,6 +408,9 @@ func (p *importPlanner) planSession(from sourceLine) error {
 	switch {
 	case plan.Kind == sqlplan.Transaction && plan.Tag == "ROLLBACK":
 		return &sqldump.LineError{Line: from.line, Problem: "ROLLBACK: the file takes back what it has written"}
+	case plan.Tag == "ANALYZE", plan.Tag == "VACUUM":
+		p.analyze = p.analyze || strings.HasPrefix(plan.SQL, "ANALYZE")
+		return nil
 	case plan.Kind != sqlplan.Write:
 		return nil
 	case len(plan.Params) > 0:

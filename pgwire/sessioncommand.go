@@ -30,7 +30,8 @@ func (s *session) runPortal(p *portal, maxRows uint32, several bool) error {
 			return err
 		}
 	}
-	if isQueued(p.plan.Kind) {
+	skipped := p.plan.Tag == "ANALYZE" && (several || s.block != nil) // SQLite could not undo it
+	if isQueued(p.plan.Kind) && !skipped {
 		if p.plan.Copy != nil {
 			maxRows = 0 // it cannot be suspended
 		}
@@ -74,6 +75,7 @@ func (s *session) sessionCommand(p *portal, several bool) error {
 		err = s.setAll(plan, several || s.block != nil)
 	case sqlplan.Transaction:
 		tag, err = s.transactionCommand(plan)
+	case sqlplan.Write: // one that is skipped
 	case sqlplan.CopyIn:
 		count, err = s.copyFrom(p)
 	case sqlplan.Lock:

@@ -84,6 +84,9 @@ func (c *tableChange) scope() *scope {
 func (c *tableChange) plans() []*Plan {
 	r := c.r
 	c.keepNames()
+	if key := c.next.primaryKey(); len(key) == 1 {
+		c.next.NoRowidAlias = !strings.EqualFold(c.d.column(key[0]).typ, "INTEGER")
+	}
 	if c.next.WithoutRowid && len(c.next.primaryKey()) == 0 { // SQLite needs a key there
 		c.next.WithoutRowid = false
 		c.d.options = strings.TrimSuffix(c.d.options, ", WITHOUT ROWID")
@@ -103,6 +106,7 @@ func (c *tableChange) plans() []*Plan {
 	plans = append(plans, c.after...)
 	last := *plans[len(plans)-1]
 	c.next.ReadDeclaration(c.d.sql(c.rel.Name))
+	c.checkReferenceTypes()
 	last.edits = append(slices.Clone(last.edits), edit{c.rel.Name, c.next})
 	last.Warnings = append(slices.Clone(last.Warnings), c.warnings...)
 	plans[len(plans)-1] = &last

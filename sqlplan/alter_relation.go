@@ -111,13 +111,13 @@ func (r *resolver) rename(rel *Relation, to nameAt, add func(*Plan)) {
 	case Index:
 		add(renameStored(rel, to.name))
 	case View:
-		r.renameInView(rel, "RENAME TO "+quoteName(to.name), to.name, add)
+		r.renameInView(rel, renaming{relation: rel.Name, to: to.name}, add)
 	case SequenceRelation:
 		c := &SequenceChange{Sequence: *rel.Sequence}
 		c.Name = to.name
 		add(r.sequencePlan("", c, edit{name: rel.Name}))
 	default:
-		add(r.renameTable(rel, &alterAction{pos: to.pos, to: to}))
+		add(r.sparingViews(r.renameTable(rel, &alterAction{pos: to.pos, to: to})))
 	}
 }
 

@@ -1,6 +1,7 @@
 package sqlplan
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -144,4 +145,22 @@ func (c *tableChange) alterConstraint(a *alterAction, part *declaredPart) {
 
 func (c *tableChange) mustCheck(condition, name string) {
 	c.mustHold(condition, errcode.CheckViolation, `check constraint "%s" of relation "%s" is violated by some row`, name, c.rel.Name)
+}
+
+// checkReferenceTypes refuses new types of columns with which a foreign key from or to the table would find no rows.
+func (c *tableChange) checkReferenceTypes() {
+	r := &resolver{schema: c.r.schema.After(&Plan{edits: []edit{{c.next.Name, c.next}}}), src: c.r.src}
+	retyped := func(column string) bool {
+		return slices.ContainsFunc(c.types, func(t TypeChange) bool { return t.Op == SetType && sameName(t.Column, column) })
+	}
+	for _, rel := range append(r.schema.Referencing(c.next), c.next) {
+		for _, k := range rel.ForeignKeys() {
+			if rel == c.next && slices.ContainsFunc(k.Columns, retyped) || sameName(k.Table, c.next.Name) && slices.ContainsFunc(r.schema.ReferencedColumns(&k), retyped) {
+				x := k.declared(c.pos)
+				x.name = k.Name
+				(&newTable{r: r, relation: rel}).comparable(&x, nil)
+			}
+		}
+	}
+	c.r.err = cmp.Or(c.r.err, r.err)
 }

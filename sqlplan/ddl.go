@@ -730,6 +730,7 @@ func (r *resolver) createView(s *createView) *Plan {
 		rel.Columns = append(rel.Columns, Column{Name: c.name, Type: viewColumnType(c.typ), Domain: c.domain})
 	}
 	plan := r.schemaPlan("CREATE VIEW", func(p *printer) {
+		p.named = true
 		p.w("CREATE VIEW ")
 		p.name(rel.Name)
 		p.w(" (")

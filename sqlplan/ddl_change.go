@@ -255,14 +255,14 @@ func (r *resolver) alterTable(s *alterTable) *Plan {
 	case "ADD":
 		return r.addColumn(rel, a)
 	case "DROP":
-		return r.dropColumn(rel, a)
+		return r.sparingViews(r.dropColumn(rel, a))
 	case "RENAME COLUMN":
-		return r.renameColumn(rel, a)
+		return r.sparingViews(r.renameColumn(rel, a))
 	case "IDENTITY":
 		return r.alterIdentity(rel, a)
 	}
 	a.to.name = beside(rel.Name, a.to.name)
-	return r.renameTable(rel, a)
+	return r.sparingViews(r.renameTable(rel, a))
 }
 
 // copyOf returns a copy whose columns can be changed.
@@ -415,7 +415,7 @@ func (r *resolver) renameColumn(rel *Relation, a *alterAction) *Plan {
 	next.redeclare(rel, func(d *declaration) { d.rename(name, a.to.name) })
 	r.followNames(plan, a.to.pos, rel, next)
 	plan.edits = append([]edit{{rel.Name, next}}, r.followOwner(rel, name, func(q *Sequence) { q.Column = a.to.name })...)
-	return plan
+	return renaming{rel.Name, name, a.to.name}.follow(r.schema, plan)
 }
 
 func (r *resolver) renameTable(rel *Relation, a *alterAction) *Plan {
@@ -455,5 +455,5 @@ func (r *resolver) renameTable(rel *Relation, a *alterAction) *Plan {
 	}
 	plan.edits = append(plan.edits, r.followOwner(rel, "", func(q *Sequence) { q.Table = a.to.name })...)
 	sort.SliceStable(plan.edits[2:], func(i, j int) bool { return plan.edits[2+i].name < plan.edits[2+j].name })
-	return plan
+	return renaming{relation: rel.Name, to: a.to.name}.follow(r.schema, plan)
 }

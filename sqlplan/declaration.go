@@ -194,7 +194,7 @@ func (rel *Relation) redeclare(before *Relation, edit func(*declaration)) {
 	rel.sql = ""
 	if d, ok := before.declaration(); ok {
 		edit(d)
-		rel.sql = d.sql(rel.Name)
+		rel.ReadDeclaration(d.sql(rel.Name))
 	}
 }
 
@@ -218,9 +218,11 @@ func renameIn(text, column, to string) string {
 	var b strings.Builder
 	from := 0
 	var before token
+	other := false // names are those of the referenced table
 	for p.advance(); p.err == nil && p.tok.kind != tokEnd; p.advance() {
 		t := p.tok
-		if (t.kind == tokWord || t.kind == tokQuoted) && sameName(t.text, column) && !before.is("as") && !before.is("references") && !p.peek().isOp("(") {
+		other = t.is("references") || other && !t.is("check")
+		if t.isIdentifier() && sameName(t.text, column) && !before.is("as") && !other && !p.peek().isOp("(") {
 			b.WriteString(text[from:t.pos] + quoteName(to))
 			from = t.end
 		}

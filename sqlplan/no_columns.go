@@ -24,5 +24,5 @@ func (r *resolver) dropNoColumn(rel *Relation) []*Plan {
 	if r.err != nil || rel == nil || len(rel.Columns) == 1 || rel.column(NoColumn) < 0 {
 		return nil
 	}
-	return []*Plan{r.dropColumn(rel, &alterAction{name: nameAt{name: NoColumn}})}
+	return []*Plan{r.sparingViews(r.dropColumn(rel, &alterAction{name: nameAt{name: NoColumn}}))}
 }

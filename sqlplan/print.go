@@ -16,6 +16,7 @@ type printer struct {
 	buf      []byte
 	args     int  // number of the user's parameters; session values follow them
 	bare     bool // write columns without their tables, as in index expressions and CHECK
+	named    bool // write AS for all columns of subqueries, so that renaming a column of a table does not rename them
 
 	sessions []SessionValue
 	picks    *[]*query     // if set, arguments stand for the results of locking queries, which are collected here

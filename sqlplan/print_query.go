@@ -242,7 +242,7 @@ func (p *printer) core(q *query, aliases bool) {
 			p.expr(item.x)
 		}
 		if aliases && i < len(q.cols) {
-			if ref, ok := item.x.(*columnRef); !ok || ref.col == nil || ref.col.set != nil || ref.col.stands != nil || c.replaced != nil || ref.col.inexact && p.decimals || ref.col.emit != q.cols[i].emit {
+			if ref, ok := item.x.(*columnRef); !ok || p.named || ref.col == nil || ref.col.set != nil || ref.col.stands != nil || c.replaced != nil || ref.col.inexact && p.decimals || ref.col.emit != q.cols[i].emit {
 				p.w(" AS ")
 				p.name(q.cols[i].emit)
 			}

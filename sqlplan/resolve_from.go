@@ -134,6 +134,9 @@ func (r *resolver) tableRef(x *tableRef, sc *scope) fromItem {
 			return item
 		}
 	}
+	if rel := r.shownSequence(x); rel != nil {
+		return r.sequenceRef(x, rel, sc)
+	}
 	rel := r.relation(x)
 	if rel == nil {
 		return x

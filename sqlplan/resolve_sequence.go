@@ -164,6 +164,28 @@ func (r *resolver) numberedBySQLite(sequence string) *Relation {
 	return nil
 }
 
+// shownSequence returns a sequence without a key if the name is that of numberedBySQLite, else nil. pg_dump reads it.
+func (r *resolver) shownSequence(t *tableRef) *Relation {
+	if r.locate(t) != nil {
+		return nil
+	}
+	table := r.numberedBySQLite(t.name)
+	if table == nil {
+		return nil
+	}
+	r.tables = true
+	return (&Sequence{Name: t.name, Table: table.Name}).Relation(0)
+}
+
+// highestNumber returns a subquery with the state of a table's numbers, as a sequence would have it.
+func (r *resolver) highestNumber(table string) string {
+	numbers := "SELECT max(" + quoteName(r.schema.find(table).primaryKey()[0]) + ") AS n FROM main." + quoteName(table)
+	if r.schema.find("sqlite_sequence") != nil {
+		numbers += " UNION ALL SELECT seq FROM main.sqlite_sequence WHERE name = " + quoteText(table)
+	}
+	return "(SELECT ifnull(max(n), 1) AS last, count(*) > 0 AS called FROM (" + numbers + ") WHERE n > 0)"
+}
+
 // sequenceRef resolves a sequence in FROM: its state as a row.
 func (r *resolver) sequenceRef(x *tableRef, rel *Relation, sc *scope) fromItem {
 	if r.write || r.stored != "" {
@@ -175,9 +197,11 @@ func (r *resolver) sequenceRef(x *tableRef, rel *Relation, sc *scope) fromItem {
 	if name == "" {
 		name = BareName(x.name)
 	}
-	of := func(column string) string {
-		return "(SELECT " + column + " FROM main._quorate_sequences WHERE key = " + quoteText(rel.Sequence.Key) + ")"
+	state := "main._quorate_sequences WHERE key = " + quoteText(rel.Sequence.Key)
+	if rel.Sequence.Key == "" {
+		state = r.highestNumber(rel.Sequence.Table)
 	}
+	of := func(column string) string { return "(SELECT " + column + " FROM " + state + ")" }
 	sub := &subqueryRef{pos: x.pos, alias: name, columns: x.columns, sub: &query{pos: x.pos, core: &selectCore{pos: x.pos, items: []selectItem{
 		{x: &rawSQL{node: node{x.pos, rel.Columns[0].Type}, sql: of("last")}, alias: rel.Columns[0].Name},
 		{x: integer(x.pos, 0), alias: rel.Columns[1].Name},

@@ -119,12 +119,16 @@ func renameStored(rel *Relation, to string) *Plan {
 }
 
 // renameInView plans to rename a view or its column. A table takes the view's place meanwhile, because for a table SQLite corrects
-// the views and triggers that name it. action is that of ALTER TABLE, and to the view's name afterwards.
-func (r *resolver) renameInView(old *Relation, action, to string, add func(*Plan)) {
+// the views and triggers that name it.
+func (r *resolver) renameInView(old *Relation, n renaming, add func(*Plan)) {
+	action, to := " RENAME TO ", n.to
+	if n.column != "" {
+		action, to = " RENAME COLUMN "+quoteName(n.column)+" TO ", old.Name
+	}
 	aside := freeName(ReplacementPrefix+old.Name, r.schema.taken)
 	add(renameStored(r.schema.find(old.Name), aside))
 	add(definitionPart("CREATE TABLE " + quoteName(old.Name) + " " + old.columnNames()))
-	add(definitionPart("ALTER TABLE " + quoteName(old.Name) + " " + action))
+	add(r.sparingViews(n.follow(r.schema, definitionPart("ALTER TABLE "+quoteName(old.Name)+action+quoteName(n.to)))))
 	add(definitionPart("DROP TABLE " + quoteName(to)))
 	if r.err == nil {
 		add(renameStored(r.schema.find(aside), to))
@@ -140,7 +144,7 @@ func (r *resolver) renameViewColumn(view *Relation, a *alterAction, add func(*Pl
 	next := copyOf(view)
 	next.Columns[view.column(a.name.name)].Name = a.to.name
 	add(r.redeclareView("", next, types...))
-	r.renameInView(view, "RENAME COLUMN "+quoteName(a.name.name)+" TO "+quoteName(a.to.name), view.Name, add)
+	r.renameInView(view, renaming{view.Name, a.name.name, a.to.name}, add)
 }
 
 // storedTokens returns the tokens of a declaration, and two that end it.
@@ -188,15 +192,7 @@ var afterFrom = words("select", "values", "with", "where", "group", "having", "w
 // usesColumn reports whether the query of a view may use a column of a table.
 func (rel *Relation) usesColumn(table *Relation, column string) bool {
 	tokens := storedTokens(rel.viewQuery())
-	aliases := map[string]bool{FoldName(table.Name): true}
-	for _, i := range fromNames(tokens) {
-		if sameName(tokens[i].text, table.Name) {
-			if tokens[i+1].is("as") {
-				i++
-			}
-			aliases[FoldName(tokens[i+1].text)] = true
-		}
-	}
+	aliases := aliasesOf(table.Name, tokens)
 	for i := 1; i < len(tokens)-1; i++ {
 		switch t, before := tokens[i], tokens[i-1]; {
 		case !t.isOp("*") && !(t.isIdentifier() && sameName(t.text, column)), tokens[i+1].isOp("."), before.is("as"):
