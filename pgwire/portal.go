@@ -304,10 +304,9 @@ func oids(types []pgtype.Type) []uint32 {
 
 // bound returns the portal's statement with its arguments.
 func (s *session) bound(p *portal) sqlplan.Bound {
-	args := p.params
+	args := sqlplan.PackParameters(p.params)
 	if len(p.plan.Session) > 0 {
-		args = make([]value.Value, len(p.params), len(p.params)+len(p.plan.Session))
-		copy(args, p.params)
+		args = slices.Grow(slices.Clip(args), len(p.plan.Session))
 		for _, v := range p.plan.Session {
 			args = append(args, s.sessionValue(v, p.env))
 		}

@@ -70,6 +70,7 @@ type (
 	between struct {
 		node
 		x, lo, hi expr
+		symmetric bool
 		not       bool
 	}
 	// in is x [NOT] IN (list) or (query), or x = ANY (array), x <> ALL (array).

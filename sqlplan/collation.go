@@ -42,6 +42,14 @@ func isTableColumn(e expr) bool {
 	return ok && x.from != nil && x.from.relation != nil
 }
 
+// byValue is comparedBy for SQLite's functions that return one of the values that they compare, and so cannot take keys.
+func (r *resolver) byValue(x expr) expr {
+	if name := pgfunc.GroupCollation(x.base().typ.OID); name != "" && r.hasDecimals() && hasKey(x.base().typ, "=") {
+		return &collated{node: *x.base(), x: x, collation: name}
+	}
+	return r.comparedBy(x, "<")
+}
+
 // sortBy completes an item of ORDER BY whose expression is resolved.
 func (r *resolver) sortBy(o *orderItem) {
 	o.collation = r.collation(o.x.base().typ.OID)

@@ -2,10 +2,13 @@ package sqlplan
 
 import (
 	"cmp"
+	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/quorate/quorate/internal/errcode"
 	"github.com/quorate/quorate/internal/feature"
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/sqlplan/pgcatalog"
@@ -189,7 +192,9 @@ func (p *printer) decimal(e expr) bool {
 	}
 	switch x := e.(type) {
 	case *param: // it may have been read before the feature level rose
-		p.w("q_decimal(?", strconv.Itoa(x.n), ")")
+		p.w("q_decimal(")
+		p.parameter(x.n)
+		p.w(")")
 		return true
 	case *constant:
 		if p.stored && x.val.Kind() == value.Text {
@@ -286,7 +291,7 @@ func (r *resolver) chooseForms(rel *Relation, columns []columnDef, constraints [
 	}
 }
 
-// checkConversion refuses to make a column exact while a foreign key connects it with another one.
+// checkConversion refuses to make a column exact while a foreign key, an index's expression or a trigger expects the old form.
 func (c *tableChange) checkConversion(pos int, col *Column) {
 	has := func(names []string) bool {
 		return slices.ContainsFunc(names, func(n string) bool { return sameName(n, col.Name) })
@@ -298,6 +303,20 @@ func (c *tableChange) checkConversion(pos int, col *Column) {
 			}
 		}
 	}
+	message := `column "` + col.Name + `" cannot become exact while a trigger or the expression of an index uses it`
+	for _, name := range slices.Sorted(maps.Keys(c.r.schema.Relations)) {
+		if rel := c.r.schema.Relations[name]; rel.Kind == Index && sameName(rel.Table, c.rel.Name) && rel.mentions(col.Name) {
+			index := c.r.schema.Define(c.rel, rel.sql).Index
+			if index.Where != (Text{}) || slices.ContainsFunc(index.Keys, func(k IndexKey) bool { return k.Column == "" }) {
+				c.r.fail(pos, errcode.FeatureNotSupported, "%s", message).WithHint("Drop the index %s, and create it again afterwards.", rel.Name)
+			}
+		}
+	}
+	mentions := func(name string) string {
+		return " AND q_iregexp_1(" + quoteText(`\W`+regexp.QuoteMeta(quoteName(name))+`\W`) + ", sql)"
+	}
+	c.before = append(c.before, c.refusal("sqlite_schema WHERE type = 'trigger'"+mentions(c.rel.Name)+mentions(col.Name),
+		errcode.FeatureNotSupported, message, "'Drop the trigger ' || name || ', and create it again afterwards.'"))
 }
 
 func (r *resolver) mixedForms(pos int) {

@@ -227,13 +227,16 @@ func (p *parser) isPredicate(left expr) expr {
 	return left
 }
 
+const maxSymmetric = 8
+
 func (p *parser) between(left expr, not bool, pos int) expr {
 	p.advance()
-	if p.is("symmetric") {
-		p.unsupported(p.tok.pos, "BETWEEN SYMMETRIC").WithHint("Use BETWEEN least(a, b) AND greatest(a, b).")
+	b := &between{node: node{pos: pos}, x: left, not: not, symmetric: !p.accept("asymmetric") && p.accept("symmetric")}
+	if b.symmetric { // the operands are written twice, so that nesting multiplies their size
+		if p.symmetric++; p.symmetric > maxSymmetric {
+			p.unsupported(pos, "BETWEEN SYMMETRIC more than %d times", maxSymmetric).WithHint("Use BETWEEN least(a, b) AND greatest(a, b).")
+		}
 	}
-	p.accept("asymmetric")
-	b := &between{node: node{pos: pos}, x: left, not: not}
 	b.lo = p.exprAbove(precIn)
 	p.expect("and")
 	b.hi = p.exprAbove(precIn)
@@ -362,9 +365,6 @@ func (p *parser) prefix() expr {
 	p.unexpected()
 	return &constant{node: at}
 }
-
-// maxParams leaves room for the session values below SQLite's limit of 32,766 variables.
-const maxParams = 32000
 
 // numeric returns a number as a constant of the first type that can hold it: integer, bigint or numeric (PostgreSQL
 // manual, section 4.1.2.6).

@@ -11,14 +11,15 @@ import (
 // the text, so that all loops end.
 type parser struct {
 	lexer
-	tok      token // the current token
-	ahead    token // the one after it, when peeked
-	peeked   bool
-	last     int         // end of the token before tok
-	depth    int         // of nesting, at most maxDepth
-	terms    int         // number of operators and similar so far, at most maxTerms
-	closings map[int]int // see afterParenthesis
-	err      *errcode.Error
+	symmetric int   // counts BETWEEN SYMMETRIC
+	tok       token // the current token
+	ahead     token // the one after it, when peeked
+	peeked    bool
+	last      int         // end of the token before tok
+	depth     int         // of nesting, at most maxDepth
+	terms     int         // number of operators and similar so far, at most maxTerms
+	closings  map[int]int // see afterParenthesis
+	err       *errcode.Error
 
 	into    *tableRef // of a SELECT INTO that is not a statement
 	again   bool      // the statement is read for the second time (createTableAs)

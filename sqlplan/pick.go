@@ -4,7 +4,6 @@ import (
 	"encoding/hex"
 	"fmt"
 	"slices"
-	"strconv"
 
 	"github.com/quorate/quorate/internal/value"
 )
@@ -158,7 +157,9 @@ func (p *printer) picked(q *query, aliases bool) {
 			p.name(c.emit)
 		}
 	}
-	p.w(" FROM json_each(?", strconv.Itoa(p.args+len(p.sessions)+n+1), ")")
+	p.w(" FROM json_each(")
+	p.parameter(p.args + len(p.sessions) + n + 1)
+	p.w(")")
 }
 
 // EncodePicked returns the argument of Plan.PickedSQL for the result of one of Plan.Picks: those rows of Locking.SQL that

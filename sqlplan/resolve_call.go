@@ -59,7 +59,7 @@ func (r *resolver) call(x *call, sc *scope) expr {
 		r.fail(x.pos, errcode.WrongObjectType, "%s(*) must be used to call a parameterless aggregate function", x.name)
 		return x
 	}
-	if len(x.args) == 1 && !r.matchesAny(candidates, x) {
+	if len(x.args) == 1 && (!r.matchesAny(candidates, x) || isIdentityCast(x)) {
 		t := x.args[0].base().typ
 		if i := r.fieldNumber(t, x.name); i >= 0 {
 			return r.rowField(x.args[0], i)
@@ -173,7 +173,7 @@ func (r *resolver) plannerFunction(x *call, sc *scope) (expr, bool) {
 	case "pg_typeof":
 		if len(x.args) == 1 {
 			t := r.declaredType(r.expr(x.args[0], sc))
-			return constantText(r.schema.path.readable(r.schema.nameTypes(operandName(t), "")), pgtype.Text), true
+			return r.typeConstant(x.pos, t), true
 		}
 	case "nextval", "setval", "currval", "lastval":
 		if e := r.sequenceFunction(x, sc); e != nil {
@@ -191,21 +191,7 @@ func (r *resolver) plannerFunction(x *call, sc *scope) (expr, bool) {
 func (r *resolver) unifyCall(x *call) expr {
 	what := strings.ToUpper(x.name)
 	if x.name == "nullif" {
-		pair := []expr{x.args[0], x.args[1]}
-		if t, _ := commonType(typesOf(pair)); t.OID == pgtype.Numeric && r.hasDecimals() {
-			r.unify(pair, what)
-			x.args, x.typ, x.emit = []expr{r.comparedBy(pair[0], "="), pair[1]}, pair[0].base().typ, "nullif"
-			return x
-		}
-		if t := r.comparable(pair, x.pos, "="); hasKey(t, "=") {
-			r.unsupported(x.pos, "NULLIF of %s", formatType(t))
-		}
-		x.args = pair
-		if x.typ = pair[0].base().typ; x.typ.OID == pgtype.CIDR {
-			x.typ.OID = pgtype.Inet
-		}
-		x.emit = "nullif"
-		return x
+		return r.nullIf(x)
 	}
 	if len(x.args) == 1 { // SQLite's coalesce needs two
 		return x.args[0]
@@ -220,7 +206,7 @@ func (r *resolver) unifyCall(x *call) expr {
 		list := listCall(node{x.pos, pgtype.Of(pgtype.ArrayOf(pgtype.Text))}, "q_array", nil, x.args)
 		return &emitCall{node: x.node, name: name, args: []expr{list, integer(x.pos, int64(x.typ.OID))}}
 	}
-	if x.name != "coalesce" && (x.typ.OID == pgtype.JSON || hasKey(x.typ, "<")) {
+	if x.name != "coalesce" && (x.typ.OID == pgtype.JSON || hasKey(x.typ, "<") && !(x.typ.OID == pgtype.Interval && r.hasTimes())) {
 		r.unsupported(x.pos, "%s of %s", what, formatType(x.typ))
 	}
 	x.emit = x.name
@@ -250,7 +236,7 @@ func (r *resolver) greatestOrLeast(x *call) expr {
 		}
 		out.args = append(out.args, a)
 	}
-	out.args[0] = r.comparedBy(out.args[0], "<")
+	out.args[0] = r.byValue(out.args[0])
 	return out
 }
 
@@ -515,7 +501,7 @@ func (r *resolver) aggregateResult(x *call) expr {
 	case x.name == "jsonb_agg" || x.name == "jsonb_object_agg":
 		return &emitCall{node: x.node, name: "q_cast_jsonb", args: []expr{x, integer(x.pos, int64(pgtype.JSON))}}
 	case x.name == "array_agg":
-		return r.arrayAggregate(x)
+		return r.withoutModifier(r.arrayAggregate(x))
 	case (x.name == "min" || x.name == "max") && pgtype.ElementOf(x.typ.OID) != 0:
 		x.emit = "json_group_array"
 		return &emitCall{node: x.node, name: "q_array_" + x.name, args: []expr{x, integer(x.pos, int64(x.typ.OID))}}

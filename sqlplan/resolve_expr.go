@@ -135,6 +135,9 @@ func (r *resolver) declare(x *param) expr {
 			WithDetail("Parameters are not allowed in %s.", r.stored)
 		return x
 	}
+	if x.n > directParams {
+		r.needsLevel(x.pos, "a parameter after $32000")
+	}
 	for len(r.params) < x.n {
 		r.params = append(r.params, pgtype.Type{Mod: -1})
 	}
@@ -223,6 +226,13 @@ func (r *resolver) between(x *between, sc *scope) expr {
 	r.comparable(list, x.pos, ">=")
 	x.x, x.lo, x.hi = list[0], list[1], list[2]
 	x.typ = boolType()
+	if x.symmetric {
+		both := &logical{node: x.node, op: "OR", args: []expr{x, &between{node: x.node, x: x.x, lo: x.hi, hi: x.lo, not: x.not}}}
+		if x.not {
+			both.op = "AND"
+		}
+		return both
+	}
 	return x
 }
 
@@ -609,10 +619,7 @@ func (r *resolver) cast(x *cast, sc *scope) expr {
 	if x.to == pgtype.Of(inner.base().typ.OID) {
 		inner = r.withoutModifier(inner)
 	}
-	if x.to.OID == pgtype.Bytea {
-		inner = padded(inner)
-	}
-	if c, ok := inner.(*constant); ok {
+	if c, ok := inner.(*constant); ok && c.typ.OID != pgtype.BPChar {
 		return r.convertConstant(c, x.to, explicit)
 	}
 	if t := inner.base().typ; t.OID == 0 {

@@ -15,6 +15,9 @@ func (r *resolver) binary(x *binary) expr {
 	if r.err != nil {
 		return x
 	}
+	if x.op == "-" && x.l.base().typ.OID == pgtype.Unknown && isText(scalar(x.r.base().typ.OID)) {
+		x.l = r.coerce(x.l, pgtype.Of(pgtype.JSONB), implicit)
+	}
 	if e := r.declaredOperator(x.pos, x.op, x.l, x.r); e != nil {
 		return e
 	}

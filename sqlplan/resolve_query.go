@@ -339,7 +339,7 @@ func (r *resolver) orderCore(q *query, cols []outColumn, sc *scope) {
 				o.collation = r.collation(x.base().typ.OID)
 				continue
 			}
-			if q.core.distinct && x.base().typ.OID == pgtype.Interval {
+			if q.core.distinct && x.base().typ.OID == pgtype.Interval && !r.hasTimes() {
 				r.unsupported(o.x.base().pos, "SELECT DISTINCT sorted by an interval")
 			}
 			o.x, o.ordinal = r.sortKey(x), 0
@@ -361,7 +361,7 @@ func (r *resolver) orderCore(q *query, cols []outColumn, sc *scope) {
 		if q.core.distinct && !inList(o.x, q.core.items) {
 			r.fail(o.x.base().pos, errcode.InvalidColumnReference, "for SELECT DISTINCT, ORDER BY expressions must appear in select list")
 		}
-		if q.core.distinct && o.x.base().typ.OID == pgtype.Interval {
+		if q.core.distinct && o.x.base().typ.OID == pgtype.Interval && !r.hasTimes() {
 			r.unsupported(o.x.base().pos, "SELECT DISTINCT sorted by an interval")
 		}
 		r.sortBy(o)

@@ -2,6 +2,7 @@ package sqlplan
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/internal/errcode"
 	"github.com/quorate/quorate/internal/value"
@@ -75,16 +76,22 @@ func (r *resolver) adaptArguments(x *call) {
 	case x.name == "overlaps" && len(x.args) == 4:
 		for i := 1; i < len(x.args); i += 2 {
 			if x.args[i].base().typ.OID == pgtype.Interval {
+				if x.args[i-1].base().typ.OID == pgtype.Unknown {
+					x.args[i-1] = r.coerce(x.args[i-1], pgtype.Of(x.args[3-i].base().typ.OID), implicit)
+				}
 				x.args[i] = r.binary(&binary{node: node{pos: x.pos}, op: "+", l: x.args[i-1], r: x.args[i]})
 			}
 		}
-	case x.name == "string_agg" && len(x.args) == 2 && x.args[0].base().typ.OID == pgtype.Bytea && !notNull(x.args[1]):
+	case x.name == "string_agg" && len(x.args) == 2 && x.args[0].base().typ.OID == pgtype.Bytea && pgtype.CastOf(x.args[1].base().typ.OID, pgtype.Bytea) == implicit && !notNull(x.args[1]):
 		empty := &constant{node: node{x.pos, pgtype.Of(pgtype.Bytea)}, val: value.BlobBytes(nil)}
 		x.args[1] = r.unifyCall(&call{node: x.node, name: "coalesce", args: []expr{x.args[1], empty}})
 	case seesBlanks[x.name] && r.stored == "":
 		for i, a := range x.args {
 			if i > 0 || x.name != "format" && x.name != "concat_ws" {
 				x.args[i] = padded(a)
+			}
+			if (x.name == "format" || strings.HasPrefix(x.name, "concat")) && !x.variadic && r.hasTimes() && r.castStyle(x.pos, a.base().typ.OID, pgtype.Text) != "" {
+				x.args[i] = r.toText(a)
 			}
 		}
 	case x.name == "substring" && len(x.args) == 3 && unknownParams(x.args[1:]): // as in version 0.1.0, they are no pattern
@@ -111,6 +118,33 @@ func (r *resolver) withoutModifier(e expr) expr {
 		t.Mod = -1
 	}
 	return e
+}
+
+// nullIf gives NULLIF its type: that of the left operand of the comparison.
+func (r *resolver) nullIf(x *call) expr {
+	first := x.args[0].base().typ
+	t, ok := commonType(typesOf(x.args))
+	if ok && r.hasDecimals() && pgfunc.GroupCollation(t.OID) != "" && sameElements(typesOf(x.args)) && !pgtype.HasRows(t.OID) {
+		r.unify(x.args, "NULLIF")
+		x.args[0] = r.byValue(x.args[0])
+	} else if t = r.comparable(x.args, x.pos, "="); hasKey(t, "=") {
+		r.unsupported(x.pos, "NULLIF of %s", formatType(t))
+	}
+	switch x.typ, x.emit = x.args[0].base().typ, "nullif"; {
+	case x.typ.OID == pgtype.CIDR:
+		x.typ.OID = pgtype.Inet
+	case first.OID == pgtype.Name:
+		x.typ = first
+	}
+	return x
+}
+
+// typeConstant returns the result of pg_typeof(). Where the catalogues cannot be read to show a regtype, it is the name.
+func (r *resolver) typeConstant(pos int, t pgtype.Type) expr {
+	if r.write || t.OID == 0 || !r.hasTimes() {
+		return text(pos, r.schema.path.readable(r.schema.nameTypes(operandName(t), "")))
+	}
+	return &inlinedArgument{node: node{pos, pgtype.Of(pgtype.RegType)}, x: &storageCast{node: node{pos, pgtype.Of(pgtype.OID)}, x: integer(pos, int64(t.OID)), class: "INTEGER"}}
 }
 
 // extremeType returns the type of min() and max().

@@ -162,6 +162,9 @@ func (r *resolver) coerce(e expr, to pgtype.Type, c pgtype.CastContext) expr {
 	if x, ok := e.(*param); ok && n.typ.OID == pgtype.Unknown {
 		r.typeParam(x, to.OID)
 	}
+	if c == explicit && r.stored == "" && pgtype.CastOf(n.typ.OID, to.OID) == explicit {
+		e = padded(e)
+	}
 	if x, ok := e.(*constant); ok {
 		return r.convertConstant(x, to, c)
 	}
@@ -179,7 +182,7 @@ func (r *resolver) coerce(e expr, to pgtype.Type, c pgtype.CastContext) expr {
 	if from.OID == to.OID && to.Mod < 0 && n.typ.OID == to.OID {
 		return e // keeps its modifier
 	}
-	if c == explicit && r.own == 0 && isInteger(from.OID) && to.OID == pgtype.OID && r.hasTimes() { // a negative number wraps around
+	if r.own == 0 && r.stored == "" && isInteger(from.OID) && to.OID == pgtype.OID && r.hasTimes() { // a negative number wraps around
 		return r.castCall(e, from, to, c)
 	}
 	widened := isInteger(scalar(from.OID)) && scalar(to.OID) == pgtype.Numeric
@@ -272,7 +275,7 @@ func (r *resolver) castCall(e expr, from, to pgtype.Type, c pgtype.CastContext) 
 // isCorrectedCast reports whether a cast differs from that of version 0.1.0.
 func isCorrectedCast(from, to uint32) bool {
 	corrected := func(oid uint32) bool { return pgtype.IsTime(oid) || oid == pgtype.Numeric || oid == pgtype.OID }
-	return corrected(from) || corrected(to) || pgtype.Defined(to) != nil || from == pgtype.JSONB && pgtype.IsNumber(to) || isText(from) && isFloat(to) || to == pgtype.Char
+	return corrected(from) || corrected(to) || pgtype.Defined(to) != nil || from == pgtype.JSONB && pgtype.IsNumber(to) || isText(from) && isFloat(to) || to == pgtype.Char || from == pgtype.Bool && to == pgtype.Name
 }
 
 func integer(pos int, i int64) *constant {
@@ -300,7 +303,9 @@ func (r *resolver) convertConstant(x *constant, to pgtype.Type, c pgtype.CastCon
 		if pgtype.CastOf(from.OID, to.OID) < c {
 			r.cannotConvert(x.pos, from, to)
 		}
-		x.typ = to
+		if from.OID != to.OID || to.Mod >= 0 {
+			x.typ = to
+		}
 		return x
 	}
 	if from == to || from.OID == to.OID && to.Mod < 0 {

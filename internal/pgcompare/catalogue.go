@@ -61,6 +61,9 @@ func readCatalogue(ctx context.Context, postgres *pgconn.PgConn) (all []signatur
 		for part := range strings.SplitSeq(string(row[2]), "?") {
 			s.parts = append(s.parts, strings.ReplaceAll(part, "¿", "?"))
 		}
+		if s.parts[0] == `"position"(` {
+			s.parts = []string{"position((", ") in (", "))"}
+		}
 		if row[6][0] == 't' {
 			s.example = s.call()
 		}

@@ -14,23 +14,38 @@ import (
 // The differences that we accept are in this file and in docs/internals/testing.md.
 var (
 	// lenient matches PostgreSQL's errors for statements that Quorate answers.
-	lenient = regexp.MustCompile(`is not unique|could not determine polymorphic|operator for type json|function (min|max)\(.*\) does not exist|^(integer|smallint) out of range`)
-	// ofSQLite matches calls that can mean a function of SQLite.
-	ofSQLite = regexp.MustCompile(`"(time|char)"\(|"date"\('[^']*'\)`)
+	lenient = regexp.MustCompile(`is not unique|could not determine polymorphic|operator for type json|^(integer|smallint) out of range|` +
+		`function (min|max|date|time|char|json_object|varchar|bpchar|name)\(.*\) does not exist|types (interval and time w|time without time zone and interval)`)
 	// choosing matches what returns any one of equal values.
 	choosing = regexp.MustCompile(`union|distinct|"(min|max)"|greatest|least|_larger|_smaller`)
-	// floatTotal matches the aggregates that SQLite calculates with more bits.
-	floatTotal = regexp.MustCompile(`"(sum|avg)"`)
 )
+
+// known matches Difference.String of the other differences.
+var known = regexp.MustCompile("(?s)" + strings.Join([]string{
+	// SQLite has a function of the same name.
+	`"(time|char)"\(|"date"\('[^']*'\)`,
+	`"replace"\(.*null`,
+	// SQLite adds floats with more bits.
+	`"(sum|avg)"\(.*PostgreSQL: [^\n]*((sum|avg) 70[01]|out of range: overflow)`,
+	// PostgreSQL 15 overflows without an error.
+	`Quorate: +22008 interval out of range`,
+	`"right"\(.*(c_integer|-2147483648)`,
+	// PostgreSQL takes many texts for the rules of a time zone, and for MAC addresses.
+	`22023 time zone "|type macaddr|"macaddr" value`,
+	// PostgreSQL compares a date with a timestamp without converting it.
+	`Quorate: +22008 date out of range for timestamp`,
+	// Several arguments are wrong.
+	`"array_fill"\(.*PostgreSQL: 22.*Quorate: +22|null_value_treatment`,
+	`PostgreSQL: 42.*Quorate: +42`,
+}, "|"))
 
 // excused reports whether a difference is one that we accept.
 func (c *Comparison) excused(ctx context.Context, d *Difference, s statement) (bool, error) {
 	ours, theirs := d.Quorate, d.Postgres
 	switch {
-	case ours.close(theirs, choosing.MatchString(d.Statement)), lenient.MatchString(theirs.Message), ofSQLite.MatchString(d.Statement),
+	case ours.close(theirs, choosing.MatchString(d.Statement)), lenient.MatchString(theirs.Message), known.MatchString(d.String()),
 		theirs.Code == timedOut, theirs.Code == overLimit,
-		floatTotal.MatchString(d.Statement) && theirs.Message == "value out of range: overflow",
-		strings.HasPrefix(ours.Message, "time zone "),                                                           // PostgreSQL takes many texts for rules of POSIX
+
 		ours.Code != "" && theirs.Code != "" && isDataError(ours) != isDataError(theirs) && ours.Code[0] != 'X': // a value and a type are wrong
 		return true, nil
 	}
@@ -67,7 +82,7 @@ func (a *Answer) close(b *Answer, anyScale bool) bool {
 	}
 	for i, column := range a.Columns {
 		other := b.Columns[i]
-		if column.Type == pgtype.BPChar && other.Modifier < 0 {
+		if (column.Type == pgtype.BPChar || pgtype.ElementOf(column.Type) == pgtype.BPChar) && other.Modifier < 0 {
 			column.Modifier = other.Modifier
 		}
 		if column != other {

@@ -31,6 +31,7 @@ var byteaFunctions = []entry{
 	{"position(bytea, bytea) int4 = q_bytea_position; level1", bytewise(position)},
 	{"quorate_position(text, text) int4 = q_bits_position; level1", bitsPosition},
 	{"quorate_latin1(bytea) text = q_latin1; level1", text1(fromLatin1)},
+	{"quorate_parameter(bytea, int4) any = q_parameter; level1", unpackParameter},
 	{"convert_from(bytea, name) text = q_convert_from; level1", convertFrom},
 	{"convert_to(text, name) bytea = q_convert_to; level1", convertTo},
 	{"float4send(float4) bytea = q_send; types level1", binaryFormat},
@@ -39,6 +40,17 @@ var byteaFunctions = []entry{
 	{"int4send(int4) bytea = q_send; types level1", nil},
 	{"int8send(int8) bytea = q_send; types level1", nil},
 	{"uuid_send(uuid) bytea = q_send; types level1", nil},
+}
+
+// unpackParameter returns one of the values that sqlplan.PackParameters has packed.
+func unpackParameter(_ Context, args []value.Value) (v value.Value, err error) {
+	rest := args[0].Bytes()
+	for range args[1].Int() + 1 {
+		if v, rest, err = value.Decode(rest); err != nil {
+			return fail(errcode.InvalidParameterValue, "invalid packed parameters: %v", err)
+		}
+	}
+	return v, nil
 }
 
 func binaryFormat(_ Context, args []value.Value) (value.Value, error) {

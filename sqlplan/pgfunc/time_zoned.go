@@ -15,6 +15,8 @@ var zonedTimeFunctions = []entry{
 	{"timezone(interval, timetz) timetz = q_timetz_to_offset; level1", time2(spanArg, zonedArg, zonedAtOffset, pgtype.ZonedTimeOf)},
 	{"current_time() timetz = q_current_timetz; volatile zone level1", currentZonedTime},
 	{"timestamptz(date, timetz) timestamptz = q_date_add_timetz; level1", dateAtZonedTime},
+	{"timestamp(date, time) timestamp = q_date_add_time; level1", nil},
+	{"timestamptz(date, time) timestamptz = q_date_at_time; zone level1", dateAtLocalTime},
 	{"+(timetz, interval) timetz = q_timetz_add; level1", moveZonedTime(1)},
 	{"+(interval, timetz) timetz = q_add_timetz; level1", swapped(moveZonedTime(1))},
 	{"-(timetz, interval) timetz = q_timetz_sub; level1", moveZonedTime(-1)},
@@ -34,6 +36,15 @@ func zonedArg(v value.Value) (pgtime.ZonedTime, error) { return pgtype.ReadZoned
 var dateAtZonedTime = time2(stampArg, zonedArg, func(day pgtime.Timestamp, t pgtime.ZonedTime) (pgtime.Timestamp, error) {
 	return addClock(day, t.UTC())
 }, pgtype.TimestampOf)
+
+func dateAtLocalTime(ctx Context, args []value.Value) (value.Value, error) {
+	local, err := time2(stampArg, clockArg, addClock, pgtype.TimestampOf)(ctx, args)
+	if err != nil {
+		return local, err
+	}
+	t, loc, err := stampAndZone(local, args[2])
+	return stampResult(t.FromZone(loc), err)
+}
 
 func moveZonedTime(sign int64) impl {
 	return time2(zonedArg, spanArg, func(t pgtime.ZonedTime, iv pgtime.Interval) (pgtime.ZonedTime, error) {

@@ -104,6 +104,9 @@ func Cast(v value.Value, from, to Type, e *Encoding, explicit bool) (value.Value
 	}
 	if IsString(to.OID) {
 		text, err := appendCastText(from, v, e)
+		if from.OID == Bool && to.OID == Name && !e.released() {
+			text = text[:1]
+		}
 		if err != nil {
 			return v, err
 		}
