@@ -40,7 +40,7 @@ func (r *resolver) fillDefaults(s *insertStatement, item *rangeItem, columns []i
 	alias := item.relation.RowidAlias()
 	for i := range item.relation.Columns {
 		c := &item.relation.Columns[i]
-		zoned := r.stored == "" && (len(zonedParts(c.Default)) > 1 || c.asksSession())
+		zoned := r.stored == "" && (len(zonedParts(c.Default)) > 1 || asksSession(r.schema.Types.defaultSQL(c)))
 		numbered := i == alias && c.Default != "" && !c.Identity
 		inherited := r.schema.Types.defaultSQL(c) != c.Default
 		if !zoned && !numbered && !inherited || slices.Contains(columns, i) {

@@ -126,6 +126,9 @@ func (r *resolver) defaultOf(pos int, item *rangeItem, column int) expr {
 		}
 		return &constant{node: node{pos, c.Type}}
 	}
+	if r.stored == "" && asksSession(sql) {
+		r.onlyHere(pos, "a default that depends on the session")
+	}
 	if parts := zonedParts(sql); r.stored == "" && len(parts) > 1 {
 		return &insertion{node: node{pos, c.Type}, parts: parts, x: r.session(pos, TimeZone)}
 	}

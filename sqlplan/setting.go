@@ -85,7 +85,7 @@ func (r *resolver) inSessionDefault() bool {
 	return r.inDefault && r.schema.Level >= feature.ClockReset
 }
 
-// asksSession reports whether the column's DEFAULT may do so. Only the client's node can then execute what uses it.
-func (c *Column) asksSession() bool {
-	return strings.Contains(c.Default, "current_setting(") && len(splitAtCalls(c.Default, "current_setting(")) > 1
+// asksSession reports whether a stored DEFAULT may do so. Only the client's node can then execute what uses it.
+func asksSession(def string) bool {
+	return strings.Contains(def, "current_setting(") && len(splitAtCalls(def, "current_setting(")) > 1
 }
