@@ -67,6 +67,12 @@ func Examine(ctx context.Context, path string, verify bool) (*Contents, error) {
 	if err != nil {
 		return nil, fmt.Errorf("sqlfsm: the database %s cannot be read: %w", path, err)
 	}
+	if verify && level >= feature.ClockReset { // columns, indexes and CHECKs need the types
+		c.schema = newSchemaTable(nil, nil)
+		if err := c.loadUserTypes(c.schema); err != nil {
+			return nil, examineError(ctx, path, err)
+		}
+	}
 	if verify {
 		if err := errors.Join(c.checkIntegrity(), c.checkOwnTables(level)); err != nil {
 			return nil, examineError(ctx, path, err)

@@ -19,6 +19,7 @@ func (c *connection) readSchema() (*sqlplan.Schema, error) {
 	if err != nil {
 		return nil, err
 	}
+	table.types = c.userTypes()
 	return c.describeSchema(&publishedSchema{schema: &sqlplan.Schema{}, table: &schemaTable{}}, table, nil)
 }
 

@@ -90,6 +90,8 @@ func (r *resolver) comment(s *comment) *Plan {
 		}
 	} else if s.relation == nil {
 		change.Op, change.Column = r.describedWhole(s)
+	} else if t := r.schema.Types.Named(r.schema.path.findType(r.schema.Types, s.relation.schema, s.relation.name)); s.kind == "COLUMN" && t != nil && r.locate(s.relation) == nil {
+		r.unsupported(s.pos, "a comment on a field of a type").WithHint("Use COMMENT ON TYPE.")
 	} else if s.kind == "INDEX" {
 		change.Op, change.Relation, change.Column = r.describedIndex(s.relation)
 	} else if rel := r.relation(s.relation); rel != nil {

@@ -117,8 +117,11 @@ func (l *UserTypes) checked(x expr, declared uint32) expr {
 	if !l.includes(declared, (*UserType).isDomain) {
 		return x
 	}
-	at := *x.base()
-	return &emitCall{node: at, name: "q_checked", args: []expr{text(at.pos, l.StoredTypeName(declared)), x}}
+	at, name := *x.base(), l.StoredTypeName(declared)
+	if c, ok := x.(*emitCall); ok && c.name == "q_checked" && c.args[0].(*constant).val.Text() == name {
+		return x
+	}
+	return &emitCall{node: at, name: "q_checked", args: []expr{text(at.pos, name), x}}
 }
 
 // domainCheckName is the name of the CHECK that domainCheck returns.
