@@ -3,7 +3,7 @@ package pgfunc
 import (
 	"encoding/json"
 	"slices"
-	"sync/atomic"
+	"sync"
 
 	"github.com/quorate/quorate/internal/errcode"
 	"github.com/quorate/quorate/internal/value"
@@ -127,18 +127,21 @@ type description struct {
 }
 
 // descriptions caches what Described has read, by the length of the text: a statement passes the same text for each row.
-var descriptions [16]atomic.Pointer[description]
+var descriptions sync.Map
+
+const cachedDescriptions = 64
 
 // Described is the inverse of Describe. The caller must not change the result.
 func Described(text []byte) (*pgtype.Field, error) {
-	cached := &descriptions[len(text)%len(descriptions)]
-	d := cached.Load()
+	slot := len(text) % cachedDescriptions
+	cached, _ := descriptions.Load(slot)
+	d, _ := cached.(*description)
 	if d == nil || d.text != string(text) {
 		d = &description{text: string(text)}
 		if json.Unmarshal(text, &d.field) != nil {
 			return nil, errcode.Newf(errcode.InvalidParameterValue, "invalid description of a type")
 		}
-		cached.Store(d)
+		descriptions.Store(slot, d)
 	}
 	return &d.field, nil
 }

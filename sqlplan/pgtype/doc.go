@@ -28,6 +28,8 @@
 //	json                      TEXT             as given
 //	jsonb                     TEXT             as PostgreSQL prints it
 //	array                     TEXT             a JSON array of the elements' forms; bytea as \x00ff
+//	row                       TEXT             the same, after a heading: ["a:23,b:25",1,"x"]
+//	range                     TEXT             [1,5) with the bounds' forms, or empty
 //
 // Dates, times and intervals are those of package pgtime. Their texts have the order of the times, so that SQLite's comparison
 // and max() are right. Intervals are compared with q_interval_order (package pgfunc), but GROUP BY, DISTINCT and unique indexes
