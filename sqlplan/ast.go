@@ -321,6 +321,7 @@ type selectCore struct {
 	// Set by the resolver:
 	aggregated bool          // it has aggregates
 	replaced   map[expr]expr // what is written in the place of some expressions
+	computes   []expr        // those that the query around it replaces by its columns
 }
 
 type setOperation struct {
@@ -344,6 +345,7 @@ type outColumn struct {
 	typ     pgtype.Type
 	notNull bool
 	domain  uint32 // as Column.Domain
+	acts    bool   // see resolver.acts
 	// The table column that it shows, for RowDescription.
 	relation  uint32
 	attribute int16

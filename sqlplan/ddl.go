@@ -622,7 +622,9 @@ func (r *resolver) createIndex(s *createIndex) *Plan {
 		if known == 0 {
 			name = "expr"
 		}
-		parts[i] = freeName(name, func(name string) bool { return slices.Contains(parts[:i], name) })
+		if i < maxIdentifierBytes { // the index's name has no room for more
+			parts[i] = freeName(name, func(name string) bool { return slices.Contains(parts[:i], name) })
+		}
 		c.x = r.expr(c.x, sc)
 		if r.err == nil && !isEmptyMethod(s.method) {
 			if r.sortable(c.x); c.x.base().typ.OID == pgtype.JSONB {

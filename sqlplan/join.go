@@ -48,24 +48,35 @@ func setOptional(items []*rangeItem) {
 
 // checkLateral refuses a right side that uses tables to its left where that has no meaning, or where SQLite cannot.
 func (r *resolver) checkLateral(j *join, left []*rangeItem, sc *scope) {
-	_, nested := j.right.(*join)
-	outer, sets := j.kind == "RIGHT" || j.kind == "FULL", false
-	eachFromItem([]fromItem{j.right}, func(f fromItem) {
-		_, isSet := f.(*setRef)
-		sets = sets || isSet
-	})
-	if !sets || !nested && !outer {
-		return
-	}
-	used := r.references(func(p *printer) { p.fromItem(j.right) }).items
-	for i, item := range slices.Concat(left, lateral(sc).items) {
-		if _, uses := used[item]; uses && outer && i < len(left) {
+	outer := j.kind == "RIGHT" || j.kind == "FULL"
+	if outer {
+		if item := r.lateralUse(j.right, left); item != nil {
 			r.fail(j.pos, errcode.InvalidColumnReference, "invalid reference to FROM-clause entry for table \"%s\"", item.name).
 				WithDetail("The combining JOIN type must be INNER or LEFT for a LATERAL reference.")
-		} else if uses {
-			r.unsupported(j.pos, "a LATERAL reference out of a nested join").WithHint("Write the join as a LATERAL subquery.")
 		}
 	}
+	if _, nested := j.right.(*join); nested || outer {
+		r.refuseLateral(j.pos, j.right, slices.Concat(left, lateral(sc).items))
+	}
+}
+
+func (r *resolver) refuseLateral(pos int, f fromItem, outside []*rangeItem) {
+	if r.lateralUse(f, outside) != nil {
+		r.unsupported(pos, "a LATERAL reference out of a nested, RIGHT or FULL join").WithHint("Write the join as a LATERAL subquery.")
+	}
+}
+
+// lateralUse returns one of the items that a resolved item of FROM uses, or nil.
+func (r *resolver) lateralUse(f fromItem, items []*rangeItem) (used *rangeItem) {
+	eachFromItem([]fromItem{f}, func(f fromItem) {
+		if _, isSet := f.(*setRef); isSet && r.err == nil {
+			columns := r.references(func(p *printer) { p.fromItem(f) }).columns
+			if i := slices.IndexFunc(items, func(item *rangeItem) bool { return columns[item] != nil }); i >= 0 {
+				used = items[i]
+			}
+		}
+	})
+	return used
 }
 
 // visibleColumns returns the columns that * stands for, as those of a join.

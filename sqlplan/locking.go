@@ -113,8 +113,10 @@ func (c *lockingClause) names(item *rangeItem) bool {
 func (r *resolver) checkLocked(q *query, sc *scope) {
 	for _, c := range q.locking {
 		for _, n := range c.of {
-			if !slices.ContainsFunc(sc.items, func(item *rangeItem) bool { return sameName(n.name, item.name) }) {
+			if i := slices.IndexFunc(sc.items, func(item *rangeItem) bool { return sameName(n.name, item.name) }); i < 0 {
 				r.fail(n.pos, errcode.UndefinedTable, "relation \"%s\" in %s clause not found in FROM clause", n.name, c.strength)
+			} else if sc.items[i].emit == "" {
+				r.fail(n.pos, errcode.FeatureNotSupported, "%s cannot be applied to a join", c.strength)
 			}
 		}
 	}

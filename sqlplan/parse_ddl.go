@@ -143,8 +143,8 @@ func (p *parser) createObject(pos int, replace bool) statement {
 	switch {
 	case p.is("view"):
 		return p.createView(replace)
-	case p.is("recursive"):
-		p.unsupported(p.tok.pos, "CREATE RECURSIVE VIEW").WithHint("Use WITH RECURSIVE in the view's query.")
+	case p.accept("recursive"):
+		return p.recursiveView(replace)
 	}
 	if replace && p.err == nil {
 		p.unsupported(pos, "CREATE OR REPLACE %s", strings.ToUpper(p.tok.text))
@@ -211,7 +211,9 @@ func (p *parser) createTable() statement {
 	}
 	p.expectOp("(")
 	for !p.isOp(")") && p.err == nil {
-		p.tableElement(s)
+		if p.tableElement(s); !p.stored && max(len(s.columns), len(s.constraints)) > maxTableElements {
+			p.stop(p.fail(p.tok.pos, errcode.TooManyColumns, "tables can have at most %d columns, and as many constraints", maxTableElements))
+		}
 		if !p.acceptOp(",") {
 			break
 		}
@@ -671,7 +673,9 @@ func (p *parser) alter() statement {
 	p.accept("only")
 	s.target = p.tableName()
 	p.acceptOp("*")
-	s.actions = commaList(p, p.alterAction)
+	if s.actions = commaList(p, p.alterAction); len(s.actions) > maxAlterActions {
+		p.stop(p.fail(pos, errcode.StatementTooComplex, "ALTER TABLE can have at most %d actions", maxAlterActions).WithHint("Use several statements."))
+	}
 	return s
 }
 

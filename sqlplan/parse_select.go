@@ -146,8 +146,7 @@ func (p *parser) queryTail(q *query) {
 		pos := p.tok.pos
 		switch {
 		case q.limit == nil && p.accept("limit"):
-			if p.accept("all") || p.is("null") {
-				p.accept("null")
+			if p.accept("all") || p.is("null") && !p.peek().isOp("::") && p.accept("null") {
 				continue
 			}
 			q.limit = p.expr()

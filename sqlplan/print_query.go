@@ -16,11 +16,15 @@ func (p *printer) query(q *query, aliases bool) {
 		p.picked(q, aliases)
 		return
 	}
-	if q.core != nil && q.core.replaced != nil {
-		if p.replaced == nil {
-			p.replaced = map[expr]expr{}
+	if c := q.core; c != nil && (c.replaced != nil || c.computes != nil) {
+		around := p.replaced
+		defer func() { p.replaced = around }()
+		p.replaced = map[expr]expr{}
+		maps.Copy(p.replaced, around)
+		maps.Copy(p.replaced, c.replaced)
+		for _, e := range c.computes {
+			delete(p.replaced, e)
 		}
-		maps.Copy(p.replaced, q.core.replaced)
 	}
 	p.with(q.with)
 	switch {

@@ -30,6 +30,9 @@ func (r *resolver) column(x *columnRef, sc *scope) expr {
 		if found {
 			s.used = true
 			r.checkIndexColumn(e, allowed)
+			if x.typ.OID == pgtype.TID && x.col.hidden && r.knowsType(x.pos, x.typ) && r.stored != "" {
+				r.unsupported(x.pos, "ctid in %s", r.stored).WithHint("Use the primary key.")
+			}
 			// checkGrouping checks the columns that subqueries use. WHERE, ON and GROUP BY are excepted, because they
 			// see the rows before they are grouped. Their scopes have a clause.
 			if s != sc && s.core != nil && s.clause == "" && s.core.inside == 0 && (sc.core == nil || sc.core != s.core) {

@@ -10,7 +10,11 @@ import (
 // from resolves the items of FROM and adds them to the scope.
 func (r *resolver) from(list []fromItem, sc *scope) {
 	for i, f := range list {
+		before := sc.items
 		list[i] = r.fromItem(f, sc)
+		if j, ok := f.(*join); ok && i > 0 && outerRight(j) { // it is written in parentheses
+			r.refuseLateral(j.pos, j, before)
+		}
 	}
 }
 

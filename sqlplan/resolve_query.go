@@ -45,6 +45,8 @@ func (r *resolver) query(q *query, outer *scope) []outColumn {
 	}
 	if r.err == nil && (q.ties || r.usesColumns(q.limit) || r.usesColumns(q.offset)) {
 		r.limitByNumbers(q)
+	} else if r.err == nil && q.order != nil && r.stored == "" {
+		r.actLast(q)
 	}
 	return q.cols
 }
@@ -182,7 +184,8 @@ func (r *resolver) items(list *[]selectItem, sc *scope) []outColumn {
 			name, _ = figureName(item.x)
 			name = r.schema.columnName(name)
 		}
-		written := item.x
+		written, acts := item.x, r.acts
+		r.acts = false
 		item.x = r.expr(item.x, sc)
 		if r.err != nil {
 			return nil
@@ -191,6 +194,7 @@ func (r *resolver) items(list *[]selectItem, sc *scope) []outColumn {
 			name = x.sub.cols[0].name // of *
 		}
 		cols = append(cols, r.outColumn(item, name, isColumn(written)))
+		cols[i].acts, r.acts = r.acts, r.acts || acts
 	}
 	used := names{}
 	for i := range cols {

@@ -1,6 +1,7 @@
 package sqlplan
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/quorate/quorate/internal/errcode"
@@ -130,7 +131,7 @@ func (r *resolver) expandSetsLast(q *query, sets []fromItem) {
 			}
 		default:
 			moved = append(moved, e)
-			inner.addColumn(&unreplaced{*e.base(), e})
+			inner.addColumn(e)
 		}
 	}
 	for _, e := range q.outputs() {
@@ -144,11 +145,8 @@ func (r *resolver) expandSetsLast(q *query, sets []fromItem) {
 			move(array)
 		}
 	}
-	from, columns := r.derived(inner)
-	*c = selectCore{pos: c.pos, distinct: c.distinct, on: c.on, items: c.items, from: append([]fromItem{from}, sets...)}
-	for i, e := range moved {
-		c.replace(e, columns[i])
-	}
+	*c = selectCore{pos: c.pos, distinct: c.distinct, on: c.on, items: c.items, from: sets}
+	r.readMoved(c, inner, moved)
 }
 
 // distinctLast moves a SELECT into a subquery, apart from DISTINCT ON. That becomes a window function, which cannot use others.
@@ -166,6 +164,63 @@ func (r *resolver) distinctLast(q *query) {
 		if q.order[i].ordinal == 0 {
 			q.order[i].x, on = columns[on], on+1
 		}
+	}
+}
+
+// actLast moves a sorted SELECT into a subquery, apart from calls such as nextval() in its select list. PostgreSQL makes them for the
+// rows of the result in their order, and SQLite would for all rows that it sorts.
+func (r *resolver) actLast(q *query) {
+	c := q.core
+	if c == nil || c.distinct || c.on != nil || c.replaced != nil || q.locking != nil || !slices.ContainsFunc(q.cols, func(c outColumn) bool { return c.acts }) {
+		return
+	}
+	for i, item := range c.items {
+		if q.cols[i].acts && (slices.Contains(c.group, item.x) || slices.ContainsFunc(q.order, func(o orderItem) bool { return o.ordinal == i+1 })) {
+			return
+		}
+	}
+	rest := *c
+	rest.items = nil
+	// With OFFSET, SQLite does not combine the queries.
+	inner := &query{core: &rest, order: q.order, limit: q.limit, offset: cmp.Or(q.offset, expr(integer(0, 0)))}
+	var moved []expr
+	var move func(e expr, whole bool)
+	move = func(e expr, whole bool) {
+		switch x := e.(type) {
+		case *call:
+			whole = whole || x.agg || x.over != nil
+		case *constant, *emitCall, *binary, *unary, *logical, *isTest, *caseExpr, *storageCast, *collated, *row, *inlinedArgument:
+		default:
+			whole = true
+		}
+		if whole {
+			moved = append(moved, e)
+			inner.addColumn(e)
+			return
+		}
+		for _, child := range children(e) {
+			move(child, false)
+		}
+	}
+	ordinals := []int{0}
+	for i, item := range c.items {
+		move(item.x, !q.cols[i].acts)
+		ordinals = append(ordinals, len(moved))
+	}
+	for i := range inner.order {
+		inner.order[i].ordinal = ordinals[inner.order[i].ordinal]
+	}
+	q.core, q.order, q.limit, q.offset = &selectCore{pos: c.pos, items: c.items}, nil, nil, nil
+	r.readMoved(q.core, inner, moved)
+}
+
+// readMoved makes a SELECT read expressions from the columns of a subquery, which becomes the first item of its FROM.
+func (r *resolver) readMoved(c *selectCore, inner *query, moved []expr) {
+	from, columns := r.derived(inner)
+	c.from = slices.Insert(c.from, 0, from)
+	inner.core.computes = moved
+	for i, e := range moved {
+		c.replace(e, columns[i])
 	}
 }
 
