@@ -151,11 +151,11 @@ func (p *printer) node(e expr) {
 	case *inlinedArgument:
 		p.expr(x.x)
 	case *param:
-		p.w("?", strconv.Itoa(x.n))
+		p.parameter(x.n)
 	case *sessionRef:
 		for i, s := range p.sessions {
 			if s == x.which {
-				p.w("?", strconv.Itoa(p.args+i+1))
+				p.parameter(p.args + i + 1)
 			}
 		}
 	case *rawSQL:

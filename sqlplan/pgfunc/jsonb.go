@@ -22,8 +22,8 @@ var documentFunctions = slices.Concat(jsonSetFunctions, jsonPathFunctions, []ent
 	{"quorate_json_path_text(json, _text) text = q_json_at_text; level1", jsonPartText(jsonPath)},
 	{"jsonb_object_field(jsonb, text) jsonb = q_jsonb_field; level1", jsonPart(jsonField)},
 	{"jsonb_object_field_text(jsonb, text) text = q_jsonb_field_text; level1", jsonPartText(jsonField)},
-	{"jsonb_array_element(jsonb, int4) jsonb = q_jsonb_element; level1", jsonPart(jsonElement)},
-	{"jsonb_array_element_text(jsonb, int4) text = q_jsonb_element_text; level1", jsonPartText(jsonElement)},
+	{"jsonb_array_element(jsonb, int4) jsonb = q_jsonb_element; level1", jsonPart(jsonbElement)},
+	{"jsonb_array_element_text(jsonb, int4) text = q_jsonb_element_text; level1", jsonPartText(jsonbElement)},
 	{"jsonb_extract_path(jsonb, text…) jsonb = q_jsonb_path; level1", jsonPart(jsonSteps)},
 	{"jsonb_extract_path_text(jsonb, text…) text = q_jsonb_path_text; level1", jsonPartText(jsonSteps)},
 	{"quorate_jsonb_path(jsonb, _text) jsonb = q_jsonb_at; level1", jsonPart(jsonPath)},
@@ -111,6 +111,14 @@ func jsonField(doc []byte, args []value.Value) ([]byte, bool, error) {
 func jsonElement(doc []byte, args []value.Value) ([]byte, bool, error) {
 	v, ok := pgjson.Element(doc, args[0].Int())
 	return v, ok, nil
+}
+
+// jsonbElement takes a scalar for an array of one element, as PostgreSQL does.
+func jsonbElement(doc []byte, args []value.Value) ([]byte, bool, error) {
+	if kind := pgjson.KindOf(doc); kind != pgjson.Array && kind != pgjson.Object {
+		return doc, args[0].Int() == 0 || args[0].Int() == -1, nil
+	}
+	return jsonElement(doc, args)
 }
 
 func jsonSteps(doc []byte, args []value.Value) ([]byte, bool, error) {
