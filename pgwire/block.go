@@ -3,6 +3,7 @@ package pgwire
 import (
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/internal/errcode"
@@ -29,6 +30,7 @@ type savepoint struct {
 	settings map[string]string
 	local    map[string]*string // implicitTx.local
 	cursors  int                // block.cursors
+	readOnly bool               // RELEASE restores it too
 }
 
 // bytes estimates the memory of a savepoint.
@@ -86,6 +88,33 @@ func (s *session) beginBlock(plan *sqlplan.Plan) error {
 				s.block = nil
 			}
 			return err
+		}
+	}
+	return nil
+}
+
+// checkMode refuses a setting that changes a mode of the block too late. name is in lower case.
+func (s *session) checkMode(name string, setting sqlplan.Setting) error {
+	b := s.block
+	if b == nil || !b.queried && len(b.savepoints) == 0 {
+		return nil
+	}
+	refuse := func(afterQuery, afterSavepoint string) error {
+		if len(b.savepoints) > 0 {
+			afterQuery = afterSavepoint
+		}
+		return errcode.Newf(errcode.ActiveSQLTransaction, "%s", afterQuery)
+	}
+	to := setting.Value
+	if setting.Default {
+		to, _ = s.setting("default_" + name)
+	}
+	switch current, _ := s.setting(name); {
+	case name == "transaction_isolation" && !strings.EqualFold(to, current):
+		return refuse("SET TRANSACTION ISOLATION LEVEL must be called before any query", "SET TRANSACTION ISOLATION LEVEL must not be called in a subtransaction")
+	case name == "transaction_read_only" && s.env.readOnly:
+		if canonical, _ := settingByName[name].check(to); canonical == "off" {
+			return refuse("transaction read-write mode must be set before any query", "cannot set transaction read-write mode inside a read-only transaction")
 		}
 	}
 	return nil
@@ -176,7 +205,7 @@ func (s *session) savepointCommand(tag, name string) error {
 		if s.own != nil {
 			s.own.Savepoint()
 		}
-		p := savepoint{name, s.settings.save(), maps.Clone(s.tx.local), b.cursors}
+		p := savepoint{name, s.settings.save(), maps.Clone(s.tx.local), b.cursors, s.env.readOnly}
 		b.savepoints = append(b.savepoints, p)
 		b.bytes += p.bytes()
 		return s.checkMemory()
@@ -194,6 +223,14 @@ func (s *session) savepointCommand(tag, name string) error {
 		}
 		s.advisory.keep(i)
 		s.keepListening(i)
+		if s.env.readOnly && !b.savepoints[i].readOnly {
+			if s.tx.local == nil {
+				s.tx.local = map[string]*string{}
+			}
+			s.settings.saveLocal("transaction_read_only", s.tx.local)
+			s.settings.set("transaction_read_only", "off") // the value is valid
+			s.settingsChanged()
+		}
 		b.cutSavepoints(i)
 		return nil
 	}

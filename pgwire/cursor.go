@@ -1,11 +1,14 @@
 package pgwire
 
 import (
+	"errors"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"github.com/quorate/quorate/internal/errcode"
+	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/sqlplan"
 )
 
@@ -52,7 +55,10 @@ func (s *session) declareCursor(d *portal, several bool) error {
 	case p.plan.Locking != nil && x.Scroll == sqlplan.MustScroll:
 		return errcode.Newf(errcode.FeatureNotSupported, "DECLARE SCROLL CURSOR ... FOR UPDATE is not supported").WithDetail("Scrollable cursors must be READ ONLY.")
 	}
-	if err := s.openCursor(p); err != nil {
+	var e *errcode.Error
+	if err := s.openCursor(p); errors.As(err, &e) && strings.HasPrefix(string(e.Code), dataExceptions) && !x.Hold && p.plan.Interpreted == nil {
+		p.rows, p.state, p.cursor = failedRows{err}, portalOpen, true
+	} else if err != nil {
 		return err
 	}
 	if s.block != nil {
@@ -65,9 +71,18 @@ func (s *session) declareCursor(d *portal, several bool) error {
 	return s.checkMemory()
 }
 
+// dataExceptions is the class of SQLSTATEs for wrong values.
+const dataExceptions = "22"
+
+// failedRows are those of a query that has failed before its first row. As in PostgreSQL, FETCH gets the error, not DECLARE.
+type failedRows struct{ err error }
+
+func (r failedRows) Next() ([]value.Value, error) { return nil, r.err }
+func (r failedRows) Close()                       {}
+
 // openCursor starts a cursor's query.
 func (s *session) openCursor(p *portal) error {
-	if s.own != nil || p.plan.Locking != nil || s.needsTemporary(p.plan) || s.hasSnapshot() && s.needsOwn(false) {
+	if s.own != nil || p.plan.NeedsExecute() || p.plan.Interpreted != nil || s.needsTemporary(p.plan) || s.hasSnapshot() && s.needsOwn(false) {
 		if err := s.openOwn(); err != nil {
 			return err
 		}

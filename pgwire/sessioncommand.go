@@ -127,10 +127,8 @@ func (s *session) set(setting sqlplan.Setting, several bool) error {
 	if err := s.checkRole(name, setting); err != nil {
 		return err
 	}
-	if name == "transaction_isolation" && s.block != nil && s.block.queried {
-		if current, _ := s.setting(name); !strings.EqualFold(setting.Value, current) {
-			return errcode.Newf(errcode.ActiveSQLTransaction, "SET TRANSACTION ISOLATION LEVEL must be called before any query")
-		}
+	if err := s.checkMode(name, setting); err != nil {
+		return err
 	}
 	if s.tx.saved == nil {
 		s.tx.saved = s.settings.save()

@@ -50,6 +50,8 @@ type raftLog struct {
 	// last index that is durable after the write, reduced if the log was truncated since.
 	// Invariant: seq strictly increases, last does not decrease.
 	writes []logWrite
+
+	dropped int // bytes of the entries that may still be in the array of entries, before its start
 }
 
 type logWrite struct {
@@ -190,9 +192,13 @@ func (l *raftLog) compact(base Index) {
 // drop removes the n oldest entries from memory.
 func (l *raftLog) drop(n int) {
 	for i := range n {
-		l.bytes -= entryBytes(&l.entries[i])
+		size := entryBytes(&l.entries[i])
+		l.bytes, l.dropped = l.bytes-size, l.dropped+size
 	}
 	l.entries = l.entries[n:]
+	if l.dropped > max(l.bytes, 1<<20) { // the array cannot be cleared: messages and writes share it
+		l.entries, l.dropped = append([]Entry(nil), l.entries...), 0
+	}
 	l.first += Index(n)
 }
 

@@ -1,8 +1,10 @@
 package raft
 
 import (
+	"runtime"
 	"slices"
 	"testing"
+	"weak"
 
 	"pgregory.net/rapid"
 )
@@ -210,5 +212,19 @@ func (m *logModel) checkLastAtMost(t *rapid.T) {
 	}
 	if got, _ := m.log.lastAtMost(i, term); got != want {
 		t.Fatalf("the last index <= %d with a term <= %d is %d, want %d", i, term, got, want)
+	}
+}
+
+// TestDroppedEntriesAreFreed: the log does not keep large entries in memory after it has dropped them.
+func TestDroppedEntriesAreFreed(t *testing.T) {
+	l := &raftLog{first: 1}
+	for i := range Index(3) {
+		l.append(Entry{Index: i + 1, Term: 1, Data: make([]byte, 8<<20)})
+	}
+	first := weak.Make(&l.entries[0].Data[0])
+	l.drop(2)
+	runtime.GC()
+	if first.Value() != nil || l.last() != 3 {
+		t.Errorf("the first entry is still in memory, or the last is %d", l.last())
 	}
 }

@@ -238,7 +238,7 @@ func (t *Transaction) saveTemporary() (m *Temporary, err error) {
 			m.sequences[rel.Sequence.Key] = t.w.sequences.Row(rel.Sequence.Key)
 		}
 	}
-	if err := t.deleteOnCommit(); err != nil {
+	if err := t.deleteOnCommit(m.relations); err != nil {
 		return nil, err
 	}
 	var names []string
@@ -261,18 +261,22 @@ func (t *Transaction) saveTemporary() (m *Temporary, err error) {
 }
 
 // deleteOnCommit empties the tables with ON COMMIT DELETE ROWS. That fires no triggers.
-func (t *Transaction) deleteOnCommit() error {
+func (t *Transaction) deleteOnCommit(relations []*sqlplan.Relation) error {
 	w := t.w
 	w.rows.only.Begin(w.writer.db)
 	defer w.rows.only.End()
-	for _, name := range t.OnCommit(sqlplan.DeleteRows) {
+	tables := t.OnCommit(sqlplan.DeleteRows)
+	for _, rel := range relations {
+		for _, key := range rel.ForeignKeys() {
+			if slices.Contains(tables, key.Table) && !slices.Contains(tables, rel.Name) {
+				return notSupported("unsupported ON COMMIT and foreign key combination").WithHint(`Create "%s" with ON COMMIT DELETE ROWS too.`, rel.Name)
+			}
+		}
+	}
+	for _, name := range tables {
 		if err := w.writer.query("DELETE FROM main."+quoteName(name), nil); err != nil {
 			return err
 		}
-	}
-	if w.writer.db.DeferredForeignKeys() {
-		return notSupported("unsupported ON COMMIT and foreign key combination").
-			WithHint("Create the referencing table with ON COMMIT DELETE ROWS too.")
 	}
 	return nil
 }

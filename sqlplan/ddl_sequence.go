@@ -87,7 +87,7 @@ func (r *resolver) setSequence(c *SequenceChange, o *sequenceOptions) {
 	case o.max != nil:
 		c.Max = *o.max
 	case highestMax || o.defaultMax:
-		if c.Max = high; c.Increment < 0 {
+		if c.Max = high; c.Increment < 0 && (c.Create || !highestMax) {
 			c.Max = -1
 		}
 	}
@@ -98,7 +98,7 @@ func (r *resolver) setSequence(c *SequenceChange, o *sequenceOptions) {
 	case o.min != nil:
 		c.Min = *o.min
 	case lowestMin || o.defaultMin:
-		if c.Min = 1; c.Increment < 0 {
+		if c.Min = 1; c.Increment < 0 || lowestMin && !c.Create {
 			c.Min = low
 		}
 	}

@@ -197,10 +197,6 @@ func (o *Overlay) load(page uint32, b []byte) error {
 		_, err := o.trees.storage.read(page, b)
 		return err
 	}
-	if page == 1 {
-		copy(b, o.first)
-		return nil
-	}
 	_, err := o.read(b[:0], page)
 	return err
 }
@@ -236,6 +232,10 @@ func overlayRead(_ *libc.TLS, file, to uintptr, n int32, offset int64) int32 {
 	if page > o.pages {
 		clear(out)
 		return lib.SQLITE_IOERR_SHORT_READ
+	}
+	if _, written := o.written.slots[page]; page == 1 && !written {
+		copy(out, o.first[at:])
+		return lib.SQLITE_OK
 	}
 	whole := out
 	if len(out) != o.pageBytes {

@@ -18,6 +18,7 @@ type compactor struct {
 	bytes            int64 // of the log's files
 
 	asked    raft.Index // of the last Compact
+	least    int64      // the lowest bytes since then
 	flushing raft.Index // what the running Flush makes durable; 0: none is running
 	// holds are the members to which a snapshot is being sent, with the index after which they need the log.
 	holds map[raft.NodeID]raft.Index
@@ -27,8 +28,10 @@ type compactor struct {
 func (c *compactor) tick() {
 	through := c.held(c.due())
 	// Only whole segments are removed, so the last compaction may have left many of the entries up to asked: another
-	// one pays only when there are enough new ones.
-	if through <= c.base || through < c.asked+raft.Index(c.driver.config.SnapshotEntries/8) {
+	// one pays only when there are enough new ones, or large ones.
+	c.least = min(c.least, c.bytes)
+	grown := c.bytes-c.least > c.driver.config.SnapshotBytes
+	if through <= c.base || through < c.asked+raft.Index(c.driver.config.SnapshotEntries/8) && !grown {
 		return
 	}
 	if through > c.durable && c.flushing == 0 {
@@ -36,7 +39,7 @@ func (c *compactor) tick() {
 		c.driver.out.Flush()
 	}
 	if through = min(through, c.durable); through > max(c.base, c.asked) {
-		c.asked = through
+		c.asked, c.least = through, c.bytes
 		c.driver.out.Compact(through)
 	}
 }
