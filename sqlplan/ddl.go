@@ -200,6 +200,9 @@ func (r *resolver) createTable(s *createTable) *Plan {
 	}
 	r.checkRowTypeName(s.target)
 	r.stored = "a table's definition"
+	if !r.loading {
+		s.dropRedundantKeys()
+	}
 	t := r.newTable(s)
 	if r.err != nil {
 		return &Plan{}
