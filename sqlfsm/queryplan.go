@@ -44,7 +44,7 @@ func (c *connection) addQueryPlan(statement *explain.Node) error {
 	defer s.Finalize()
 	byID := map[int64]*explain.Node{}
 	return rows(s, func(row []value.Value) { // id, parent, unused, detail
-		n, parent := &explain.Node{Name: string(row[3].Bytes())}, cmp.Or(byID[row[1].Int()], statement)
+		n, parent := &explain.Node{Name: sqlplan.BareNames(string(row[3].Bytes()))}, cmp.Or(byID[row[1].Int()], statement)
 		byID[row[0].Int()], parent.Children = n, append(parent.Children, n)
 	}, make([]value.Value, s.Parameters())...)
 }

@@ -253,7 +253,7 @@ func (x *violations) check(c *connection, p *prepared, what string, row []value.
 		return err
 	}
 	for _, k := range t.Constraints() {
-		if k.MatchFull && (k.Name == what || k.Stored == what) {
+		if k.MatchFull && k.Name == what {
 			return errMissingParent(t.Name, &k, "").WithDetail(sqlplan.MixedNulls)
 		}
 		if k.Kind == 'c' && k.Stored == what {

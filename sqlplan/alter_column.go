@@ -32,6 +32,12 @@ func (c *tableChange) changeColumn(a *alterAction, col *Column, d *declaredColum
 		if a.kind == "SET DEFAULT" {
 			c.setDefault(a.x, col, d)
 		}
+	case "DROP EXPRESSION":
+		if !col.Generated && !a.conditional {
+			r.fail(a.name.pos, errcode.ObjectNotInPrerequisiteState, "column \"%s\" of relation \"%s\" is not a stored generated column", col.Name, c.rel.Name)
+		}
+		c.copied, col.Generated = c.copied || col.Generated, false
+		d.parts = slices.DeleteFunc(d.parts, func(part declaredPart) bool { return part.word == "generated" || part.word == "as" })
 	case "SET NOT NULL":
 		if col.NotNull {
 			return

@@ -21,6 +21,12 @@ func (*comment) statement() {}
 func (p *parser) comment() statement {
 	s := &comment{pos: p.tok.pos}
 	p.expect("comment", "on")
+	if p.accept("extension") {
+		x := &extension{tag: "COMMENT", names: []nameAt{p.nameAt()}}
+		p.expect("is")
+		p.settingItem()
+		return x
+	}
 	s.kind = strings.ToUpper(p.tok.text)
 	pos := p.tok.pos
 	switch s.kind {

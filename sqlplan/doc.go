@@ -74,7 +74,8 @@
 // # Names
 //
 // Unquoted names are converted to lower case. Names are truncated to 63 bytes, and compared without regard to ASCII
-// case, as in SQLite. The only schema is public. Functions can also be qualified with pg_catalog.
+// case, as in SQLite. The resolver replaces a written name by a stored name, which begins with the key of its schema
+// (namespace.go). So plans depend on the search path (search_path.go).
 //
 // # Row locks
 //

@@ -131,7 +131,7 @@ func (r *resolver) addExtension(s *extension, n nameAt, add func(*Plan)) {
 		r.unsupported(n.pos, "the extension \"%s\"", n.name).WithHint("These are built in: plpgsql, %s.", strings.Join(known, ", "))
 		return
 	}
-	place := &tableRef{pos: n.pos, name: n.name}
+	place := &tableRef{pos: n.pos, name: n.name, written: true}
 	if s.schema != "pg_catalog" {
 		place.schema = s.schema
 	}

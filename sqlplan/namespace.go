@@ -157,6 +157,15 @@ func BareName(stored string) string {
 	return name
 }
 
+// BareNames returns a text without the prefixes of the stored names in it.
+func BareNames(text string) string {
+	parts := strings.Split(text, pgfunc.KeyOpen)
+	for i := 1; i < len(parts); i++ {
+		parts[i] = BareName(pgfunc.KeyOpen + parts[i])
+	}
+	return strings.Join(parts, "")
+}
+
 // beside returns the stored name of an object in the same schema as another.
 func beside(other, name string) string {
 	prefix, _ := pgfunc.SplitStored(other)

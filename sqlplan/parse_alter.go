@@ -96,6 +96,8 @@ func (p *parser) alteredColumn(a *alterAction) {
 	case p.alteredIdentity(a):
 	case p.accept2("set", "default"):
 		a.kind, a.x = "SET DEFAULT", p.expr()
+	case p.accept2("drop", "expression"):
+		a.kind, a.conditional = "DROP EXPRESSION", p.ifExists()
 	case p.accept2("drop", "default"):
 		a.kind = "DROP DEFAULT"
 	case p.accept2("set", "not"):

@@ -4,9 +4,9 @@ import (
 	"strings"
 )
 
-// namespaceStatement reads the statements that plan themselves (schemaStatement) and are known by their first words; nil: it is another
+// objectStatement reads the statements that plan themselves (schemaStatement) and are known by their first words; nil: it is another
 // one, and nothing was read.
-func (p *parser) namespaceStatement() statement {
+func (p *parser) objectStatement() statement {
 	switch {
 	case p.accept2("create", "schema"):
 		return p.createSchema()

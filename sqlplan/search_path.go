@@ -283,7 +283,7 @@ func (l *Namespaces) Readable(e *errcode.Error, along SearchPath) *errcode.Error
 	for _, text := range []*string{&next.Message, &next.Detail, &next.Hint} {
 		*text = p.readable(*text)
 	}
-	next.Context = defaultPath.readable(e.Context)
+	next.Context = BareNames(e.Context)
 	if object := cmp.Or(e.Table, e.DataType); object != "" && e.Schema == "" && l.Of(object) != nil {
 		next.Schema = l.Of(object).Name
 	}

@@ -117,7 +117,7 @@ func (p *parser) statement() statement {
 	if s := p.routineStatement(); s != nil {
 		return s
 	}
-	if s := p.namespaceStatement(); s != nil {
+	if s := p.objectStatement(); s != nil {
 		return s
 	}
 	if p.tok.kind == tokWord {

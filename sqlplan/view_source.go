@@ -119,6 +119,7 @@ func (r *resolver) markNames(text string, view *Relation) (marked string, stars 
 		}
 		for _, stored := range r.schema.path.candidates(schema, t.text) {
 			if relations[i] && r.schema.find(stored) != nil && slices.Contains(view.references, FoldName(stored)) ||
+				after.isOp("(") && !before.is("as") && r.schema.Routines.orNone().names[stored] != nil ||
 				(before.isOp("::") || before.is("as") && after.isOp(")")) && r.schema.Types.Named(stored) != nil {
 				b.WriteString(text[copied:tokens[first].pos] + Qualified(stored))
 				copied = t.end
