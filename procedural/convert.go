@@ -45,6 +45,15 @@ func (f *frame) text(d datum) (string, error) {
 
 // convert converts a value as PL/pgSQL assigns it: by an assignment cast if there is one, and otherwise through its text.
 func (f *frame) convert(d datum, to pgtype.Field) (value.Value, error) {
+	if to.Key != "" {
+		domain := f.host.Schema().Types.Declared(to).OID
+		to.Key = ""
+		v, err := f.convert(d, to)
+		if err != nil {
+			return v, err
+		}
+		return v, f.checkDomain(datum{to.Type, v}, domain)
+	}
 	from, t := d.typ.OID, to.Type
 	switch {
 	case d.val.IsNull() || t.OID == 0:
@@ -74,6 +83,14 @@ func (f *frame) objectNamed(name datum, t pgtype.Type) (value.Value, error) {
 		return value.Value{}, err
 	}
 	return r.first().Values[0], nil
+}
+
+// checkDomain returns an error if a value violates a domain. 0 is no domain.
+func (f *frame) checkDomain(d datum, domain uint32) (err error) {
+	if domain != 0 {
+		_, err = f.dynamicQuery("SELECT $1::"+f.host.Schema().TypeSQL(f.host.Options().Path, domain), []datum{d})
+	}
+	return err
 }
 
 // convertRow converts a row field by field. Missing ones are NULL, and surplus ones are left out.

@@ -42,6 +42,7 @@ type variable struct {
 	datum
 	name    string
 	notNull bool
+	domain  uint32  // with which it was declared, or 0
 	cursor  *cursor // if it is one
 }
 
@@ -59,7 +60,11 @@ func (f *frame) enter(label string) (leave func()) {
 }
 
 func (f *frame) define(name string, t pgtype.Type, v value.Value) *variable {
-	f.scope.variables[name] = &variable{datum: datum{t, v}, name: name}
+	var domain uint32
+	if pgtype.IsUserDefined(t.OID) {
+		t, domain = f.host.Schema().Types.BaseType(t)
+	}
+	f.scope.variables[name] = &variable{datum: datum{t, v}, name: name, domain: domain}
 	return f.scope.variables[name]
 }
 
@@ -137,6 +142,9 @@ func (f *frame) assign(names []string, d datum) error {
 		return errcode.Newf(errcode.SyntaxError, `"%s" is not a known variable`, strings.Join(names, "."))
 	}
 	whole, err := f.withField(v.datum, v.name, fields, d)
+	if err == nil {
+		err = f.checkDomain(datum{v.typ, whole}, v.domain)
+	}
 	if err != nil {
 		return err
 	}

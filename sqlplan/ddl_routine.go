@@ -114,7 +114,7 @@ func (r *resolver) checkParameters(f *Routine) {
 	}
 	var before Parameter // the last input
 	for i, p := range f.Parameters {
-		t := r.schema.TypeOf(p.Type, 0)
+		t := r.schema.valueType(p.Type, 0)
 		switch {
 		case p.Name != "" && slices.ContainsFunc(f.Parameters[:i], func(o Parameter) bool {
 			return o.Name == p.Name && (o.IsInput() && p.IsInput() || o.IsOutput() && p.IsOutput() || f.Language == "plpgsql")

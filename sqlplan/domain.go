@@ -136,6 +136,12 @@ func (l *UserTypes) domainCheck(c *Column) string {
 	return ""
 }
 
+// valueType is TypeOf, but returns the base type of a domain.
+func (s *Schema) valueType(d DeclaredType, element uint32) pgtype.Type {
+	base, _ := s.Types.BaseType(s.TypeOf(d, element))
+	return base
+}
+
 // coerceDeclared is coerce for a type that can be a domain.
 func (r *resolver) coerceDeclared(e expr, declared pgtype.Type, c pgtype.CastContext) expr {
 	return r.coerceField(e, r.schema.Types.field("", declared), c)

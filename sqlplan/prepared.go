@@ -6,8 +6,6 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/errcode"
-	"github.com/quorate/quorate/sqlplan/pgfunc"
-	"github.com/quorate/quorate/sqlplan/pgtype"
 )
 
 // Prepared is the operand of PREPARE and EXECUTE.
@@ -93,11 +91,7 @@ func (s *Schema) WithArguments(path SearchPath, text string, types []uint32, arg
 		}
 		arg := "(" + args[n-1] + ")"
 		if oid := types[n-1]; oid != 0 {
-			name := pgtype.Format(pgtype.Of(oid))
-			if pgtype.IsUserDefined(oid) {
-				name = pgfunc.Qualify(s.nameTypes(name, SchemaMark), s.along(path).qualifiers(nil))
-			}
-			arg = "(CAST(" + arg + " AS " + name + "))"
+			arg = "(CAST(" + arg + " AS " + s.TypeSQL(path, oid) + "))"
 		}
 		if b.Len()+len(arg) > maxBytes {
 			return "", errcode.Newf(errcode.ProgramLimitExceeded, "the statement with its arguments takes more than %d bytes", maxBytes)

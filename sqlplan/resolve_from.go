@@ -273,7 +273,16 @@ func (r *resolver) functionRef(x *functionRef, sc *scope) fromItem {
 		return x
 	}
 	sub.columns = []string{column}
-	return r.fromItem(sub, sc)
+	return r.functionQuery(sub, sc)
+}
+
+// functionQuery resolves a query that stands for a function in FROM. If it has one column, that is also its whole row.
+func (r *resolver) functionQuery(x *subqueryRef, sc *scope) fromItem {
+	f := r.fromItem(x, sc)
+	if x.item != nil && len(x.item.columns) == 1 {
+		x.item.whole = &x.item.columns[0]
+	}
+	return f
 }
 
 // allParts returns the columns of all functions of ROWS FROM, or of the one that stands alone. A function that returns no set
@@ -316,5 +325,5 @@ func (r *resolver) unnestLists(x *functionRef, alias string, lists [][]expr, sc 
 		names = append(names, name)
 	}
 	q := &query{pos: x.pos, values: &values{rows: rows}}
-	return r.fromItem(&subqueryRef{pos: x.pos, sub: q, alias: alias, columns: names}, sc)
+	return r.functionQuery(&subqueryRef{pos: x.pos, sub: q, alias: alias, columns: names}, sc)
 }

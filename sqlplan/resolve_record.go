@@ -104,7 +104,7 @@ func (r *resolver) wholeRow(pos int, name string, sc *scope) expr {
 		}
 		s.used = true
 		item := s.items[i]
-		if item.whole != nil {
+		if item.whole != nil && !pgtype.IsRow(item.whole.typ.OID) {
 			return item.ref(item.whole, pos)
 		}
 		var fields []pgtype.Field
@@ -115,7 +115,9 @@ func (r *resolver) wholeRow(pos int, name string, sc *scope) expr {
 			}
 		}
 		t := r.recordType(fields)
-		if item.relation.hasRowType() && r.schema.RelationOfType(item.relation.RowType()) != nil {
+		if item.whole != nil && item.whole.typ.OID != pgtype.Record && item.whole.set != nil {
+			t = item.whole.typ
+		} else if item.relation.hasRowType() && r.schema.RelationOfType(item.relation.RowType()) != nil {
 			t = pgtype.Of(item.relation.RowType())
 		}
 		x := r.newRow(pos, t, columns)

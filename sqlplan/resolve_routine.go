@@ -101,7 +101,7 @@ func (r *resolver) matchRoutine(f *Routine, x *call) *routineMatch {
 		}
 		m.places = append(m.places, place)
 		declared, have := parameters[place].Type, a.base().typ.OID
-		want, isArray := r.schema.TypeOf(declared, 0).OID, declared.isAnyArray()
+		want, isArray := r.schema.valueType(declared, 0).OID, declared.isAnyArray()
 		if spread && place == last {
 			want, isArray = scalar(want), false
 			m.score--
@@ -184,13 +184,13 @@ func (r *resolver) routineArguments(x *call, m *routineMatch) (args []expr) {
 		t := r.schema.TypeOf(p.Type, m.element)
 		switch i := slices.Index(m.places, place); {
 		case i < 0:
-			args = append(args, r.coerce(r.parameterDefault(p), t, assigned))
+			args = append(args, r.coerceDeclared(r.parameterDefault(p), t, assigned))
 		case p.Mode == "variadic" && !x.variadic:
-			args = append(args, r.arrayValue(&arrayList{node: node{pos: x.pos}, items: x.args[i:]}, t, nil))
+			args = append(args, r.arrayValue(&arrayList{node: node{pos: x.pos}, items: x.args[i:]}, r.schema.valueType(p.Type, m.element), nil))
 		case t.OID == pgtype.Record:
 			args = append(args, x.args[i])
 		default:
-			args = append(args, r.coerce(x.args[i], t, implicit))
+			args = append(args, r.coerceDeclared(x.args[i], t, implicit))
 		}
 	}
 	return args
@@ -312,7 +312,7 @@ func (r *resolver) inlineRoutine(x *call, m *routineMatch) expr {
 		}
 		given.args = append(given.args, &isTest{x: args[i], not: true, what: "NULL"})
 	}
-	t := r.schema.TypeOf(m.Result, m.element)
+	t := r.schema.valueType(m.Result, m.element)
 	body = r.coerce(r.expr(body, nil), t, explicit)
 	if m.Strict && len(args) > 0 {
 		body = &caseExpr{node: node{x.pos, t}, whens: []when{{given, body}}}

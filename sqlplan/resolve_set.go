@@ -222,6 +222,7 @@ func (r *resolver) fieldParts(c *call, parts []setPart) (all []setPart) {
 		case c.definition != nil && t.OID != pgtype.Record:
 			r.fail(c.pos, errcode.SyntaxError, "a column definition list is redundant for a function returning a named composite type")
 		case c.definition != nil:
+			part.array.base().typ = pgtype.Type{OID: pgtype.ArrayOf(t.OID), Mod: t.Mod}
 			t = r.recordType(c.definition)
 			part.array = r.coerce(part.array, pgtype.Type{OID: pgtype.ArrayOf(t.OID), Mod: t.Mod}, assigned)
 		case !pgtype.IsRow(t.OID) || part.column >= 0:
@@ -245,11 +246,11 @@ func (r *resolver) fieldParts(c *call, parts []setPart) (all []setPart) {
 func mayBeRow(e expr) bool {
 	switch x := e.(type) {
 	case *cast:
-		return pgtype.IsRow(x.to.OID)
+		return pgtype.IsUserDefined(x.to.OID) || mayBeRow(x.x)
 	case *row, *columnRef, *fieldOf:
 		return true
 	}
-	return false
+	return slices.ContainsFunc(children(e), mayBeRow)
 }
 
 // setInList resolves a set-returning function in a select list: it joins the SELECT's tables. Several columns become a row.

@@ -80,13 +80,13 @@ func proceduralTokens(src string) (tokens []plpgsql.Token, err *errcode.Error) {
 
 // ResultOf returns the type of a routine's results, with the fields of a row if they are known. element is as in TypeOf.
 func (s *Schema) ResultOf(f *Routine, element uint32) pgtype.Field {
-	result := pgtype.Field{Type: s.TypeOf(f.Result, element)}
+	result := s.Types.field("", s.TypeOf(f.Result, element))
 	if outputs := f.Outputs(); len(outputs) > 1 || f.Procedure {
 		for i, p := range outputs {
 			if p.Name == "" {
 				p.Name = "column" + strconv.Itoa(i+1)
 			}
-			result.Fields = append(result.Fields, pgtype.Field{Name: p.Name, Type: s.TypeOf(p.Type, element)})
+			result.Fields = append(result.Fields, s.Types.field(p.Name, s.TypeOf(p.Type, element)))
 		}
 	} else {
 		result.Fields, _ = s.Fields(result.Type.OID)
@@ -98,7 +98,7 @@ func (s *Schema) ResultOf(f *Routine, element uint32) pgtype.Field {
 func (s *Schema) parameters(f *Routine) *Variables {
 	return &Variables{Conflict: "use_column", Find: func(qualifier, name string) (*pgtype.Field, error) {
 		for i, p := range f.Inputs() {
-			t := s.TypeOf(p.Type, 0)
+			t := s.valueType(p.Type, 0)
 			if (qualifier == "" || qualifier == BareName(f.Name)) && (name == p.Name || name == "$"+strconv.Itoa(i+1)) {
 				return &pgtype.Field{Name: p.Name, Type: t}, nil
 			}

@@ -238,6 +238,9 @@ func (d *shower) setFunction(x *functionRef) (string, *Relation) {
 	default:
 		d.fail()
 	}
+	if pgtype.IsRow(element) { // its fields are the columns
+		d.fail()
+	}
 	text += " WITH ORDINALITY"
 	if hasColumn(list) {
 		text = "LATERAL " + text

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/quorate/quorate/sqlplan/pgfunc"
 	"github.com/quorate/quorate/sqlplan/pgtype"
 )
 
@@ -215,6 +216,15 @@ func (s *Schema) markedType(number string) string {
 
 // Format is pgtype.Format with the names of user-defined types.
 func (s *Schema) Format(t pgtype.Type) string { return s.nameTypes(pgtype.Format(t), "") }
+
+// TypeSQL returns the name of a type as a statement can have it with a search path.
+func (s *Schema) TypeSQL(path SearchPath, oid uint32) string {
+	name := pgtype.Format(pgtype.Of(oid))
+	if !pgtype.IsUserDefined(oid) {
+		return name
+	}
+	return pgfunc.Qualify(s.nameTypes(name, SchemaMark), s.along(path).qualifiers(nil))
+}
 
 // typeColumn returns the name of a result column that is called like a type. That of a user-defined type is for columnName.
 func typeColumn(oid uint32) string {
