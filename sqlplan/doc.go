@@ -83,6 +83,12 @@
 // the query with their keys, and apart from it the values of LIMIT and OFFSET. Plan.Picks are such queries inside other
 // statements. The transaction executes them first, and gives their results to Plan.PickedSQL as arguments.
 //
+// # Steps
+//
+// MERGE and statements with a data-modifying WITH have Plan.Steps in place of SQL: queries that see the state before the statement,
+// and changes that read the rows of these (steps.go). Other clauses that SQLite lacks become joins (grouping_sets.go) or queries around
+// the resolved one (rewrite.go).
+//
 // # Triggers and full text search
 //
 // CREATE TRIGGER has SQLite's form, with a body between BEGIN and END. CREATE VIRTUAL TABLE … USING fts5 creates a
