@@ -72,6 +72,9 @@ func (c *tableChange) setDefault(x expr, col *Column, d *declaredColumn) {
 	}))
 }
 
+// columnConversion is resolver.stored for the new values of ALTER COLUMN … TYPE. They are calculated once, in the session's time zone.
+const columnConversion = "the conversion of a column"
+
 // changeType applies ALTER COLUMN … TYPE.
 func (c *tableChange) changeType(a *alterAction, col *Column, d *declaredColumn) {
 	r := c.r
@@ -84,6 +87,9 @@ func (c *tableChange) changeType(a *alterAction, col *Column, d *declaredColumn)
 		return
 	}
 	item := relationItem(c.rel, c.rel.Name)
+	definition := r.stored
+	r.stored = columnConversion
+	defer func() { r.stored = definition }()
 	var value expr
 	if a.x != nil {
 		value = r.expr(a.x, &scope{items: []*rangeItem{item}, clause: "transform expressions"})
@@ -127,7 +133,9 @@ func (c *tableChange) changeType(a *alterAction, col *Column, d *declaredColumn)
 		d.parts = append(d.parts, declaredPart{word: "check", name: typeCheckName + name, text: "CHECK (" + check + ")"})
 	}
 	c.types = append(c.types, TypeChange{Op: SetType, Relation: c.rel.Name, Column: col.Name, Type: col.Declared()})
+	r.stored = definition
 	c.retype(a, col, d)
+	r.stored = columnConversion
 	// Programs also write USING when it only repeats the column.
 	if ref, ok := value.(*columnRef); ok && ref.col != nil && sameName(ref.col.name, col.Name) && widens(from, to) && !inexact && col.Domain == 0 {
 		return

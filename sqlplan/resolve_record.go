@@ -271,7 +271,7 @@ func (r *resolver) coerceRow(e expr, to pgtype.Type, c pgtype.CastContext) expr 
 			return e
 		}
 		if other, err := r.schema.ParseText(to, x.val.Bytes(), &pgtype.Encoding{Location: probeZone, Style: r.style}); err != nil || !other.Equal(v) {
-			r.usesTimeZone(pos)
+			r.zoneUsed = true
 		}
 		return r.schema.Types.checked(&constant{node: node{pos, to}, val: v}, to.OID)
 	}

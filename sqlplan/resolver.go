@@ -108,18 +108,14 @@ func (r *resolver) location() *time.Location {
 	return r.loc
 }
 
-func (r *resolver) usesTimeZone(pos int) {
-	if r.stored != "" {
-		r.unsupported(pos, "a literal in %s that depends on the session's time zone", r.stored).
-			WithHint("Write the offset, as in '2024-01-01 00:00:00+00'.")
-	}
-	r.zoneUsed = true
-}
-
 // session returns a reference to a session value, which becomes a parameter after those of the user.
 func (r *resolver) session(pos int, which SessionValue) expr {
 	if (r.inDefault || r.stored == "a view" && r.schema.Level >= feature.ClockReset) && which == TimeZone {
 		return &emitCall{node: node{pos, pgtype.Of(pgtype.Text)}, name: zoneFunction}
+	}
+	if r.stored == columnConversion && which == TimeZone {
+		r.zoneUsed = true
+		return text(pos, r.location().String())
 	}
 	if r.stored != "" {
 		err := r.unsupported(pos, "%s in %s", sessionNames[which], r.stored)

@@ -2,6 +2,7 @@ package sqlplan
 
 import (
 	"errors"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/internal/errcode"
@@ -347,7 +348,7 @@ func (r *resolver) convertConstant(x *constant, to pgtype.Type, c pgtype.CastCon
 	}
 	if zone != time.UTC || hasZone(to.OID) || hasZone(from.OID) {
 		if other, err := convert(probeZone); err != nil || !other.Equal(v) {
-			r.usesTimeZone(x.pos)
+			r.zoneUsed = true
 		}
 	}
 	if pgtype.ElementOf(to.OID) != 0 {
@@ -380,6 +381,10 @@ func (r *resolver) castStyle(pos int, from, to uint32) string {
 // currentWord returns a call that reads a literal with one of the words now, today, tomorrow and yesterday when the statement is
 // executed.
 func (r *resolver) currentWord(x *constant, to pgtype.Type) expr {
+	if r.inDefault && r.hasTimes() && strings.EqualFold(strings.Trim(x.val.Text(), " ()"), "now") {
+		// PostgreSQL stores the time of the DDL, which the planner does not know.
+		return r.coerce(r.call(&call{node: node{pos: x.pos}, name: "now"}, nil), to, explicit)
+	}
 	if r.stored != "" || !r.hasTimes() || pgtype.ElementOf(to.OID) != 0 {
 		r.failWith(x.pos, asError(pgtime.ErrNow))
 		return x
