@@ -68,7 +68,7 @@ func (p *parser) routineStatement() statement {
 func (p *parser) isRoutine() bool { return p.is("function") || p.is("procedure") || p.is("routine") }
 
 func (p *parser) routineName(kind string) routineName {
-	n := routineName{kind: kind, tableRef: &tableRef{pos: p.tok.pos}}
+	n := routineName{kind: kind, tableRef: &tableRef{pos: p.tok.pos, written: true}}
 	if n.name = p.label(); p.acceptOp(".") {
 		n.schema, n.name = n.name, p.label()
 	}
