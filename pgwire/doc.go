@@ -12,7 +12,10 @@
 //	transaction.go     the implicit transaction, which executes the statements of both
 //	block.go           transaction blocks, from BEGIN to COMMIT
 //	own.go             transactions that write and are not complete in one message
-//	cursor.go          DECLARE, FETCH, MOVE, CLOSE
+//	cursor.go          DECLARE, CLOSE
+//	fetch.go           FETCH, MOVE
+//	temporary.go       temporary relations
+//	sessionviews.go    pg_cursors, pg_prepared_statements, pg_stat_progress_copy
 //	advisory.go        advisory locks, and queries that call functions of the session
 //	notify.go          LISTEN, and notifications
 //	activity.go        what pg_stat_activity and pg_locks show
