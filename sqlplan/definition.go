@@ -348,7 +348,9 @@ func (p *definitionParser) defaultValue(column string) {
 	typ, form := p.columnType(column), p.commentBefore()
 	e := p.prefix()
 	if c, ok := e.(*constant); ok && c.val.IsNull() {
-		return
+		if typ.Mod < 0 || typ.OID == 0 || typ.OID == pgtype.Interval { // PostgreSQL keeps a NULL that it has to convert
+			return
+		}
 	} else if ok && p.schema != nil {
 		if text := p.schema.nameTypes(p.schema.writtenDefault(c.val, typ, form), SchemaMark); text != "" {
 			p.def.Defaults[column] = Text{text, text}

@@ -37,6 +37,9 @@ func (r *resolver) subscript(x *subscript, sc *scope) expr {
 	if parts[0].slice {
 		form, subscripts := sliceForm(parts)
 		args = append(append(args, text(x.pos, form)), subscripts...)
+		if pgtype.IsVector(t.OID) {
+			t = pgtype.Of(pgtype.ArrayOf(element))
+		}
 		return &emitCall{node: node{x.pos, t}, name: "q_array_slice", args: args}
 	}
 	for _, p := range parts {
