@@ -50,7 +50,11 @@ func TestRandomAnswers(t *testing.T) {
 
 // TestClaims calls all functions, operators and casts of the catalogue, and compares the results with PostgreSQL's.
 func TestClaims(t *testing.T) {
-	shares, different, err := comparison(t).Claims(context.Background())
+	c := comparison(t)
+	if err := c.Binary(context.Background()); err != nil {
+		t.Error(err)
+	}
+	shares, different, err := c.Claims(context.Background())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -23,7 +23,7 @@ type (
 	constant struct {
 		node
 		val     value.Value
-		written string // of a numeric that was converted: see writtenNumber
+		written string // of a numeric that was converted: see writtenNumber; of a regtype: its name
 	}
 	param struct {
 		node

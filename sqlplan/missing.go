@@ -69,6 +69,8 @@ func accepts(want, have uint32) bool {
 		return true
 	case 0:
 		return false
+	case 3831: // anyrange
+		return have == pgtype.Unknown || category(have) == "R"
 	case pgtype.Any, pgtype.AnyElement, 2776, 5077, 5079: // anynonarray, anycompatible, anycompatiblenonarray
 		return true
 	case pgtype.AnyArray, 5078: // anycompatiblearray

@@ -348,7 +348,7 @@ func (x *like) ranged() expr {
 // textOperand checks that one side of a text operator is text.
 func (r *resolver) textOperand(e, other expr, op string, pos int, left bool) expr {
 	t := e.base().typ
-	if t.OID == pgtype.Unknown || t.OID == pgtype.CIText {
+	if _, isConstant := e.(*constant); t.OID == pgtype.Unknown || t.OID == pgtype.CIText || t.OID == pgtype.RegType && isConstant {
 		return r.coerce(e, pgtype.Of(pgtype.Text), implicit)
 	}
 	if t.OID != 0 && !isText(t.OID) {
@@ -528,6 +528,10 @@ func (r *resolver) caseExpr(x *caseExpr, sc *scope) expr {
 	if x.operand != nil {
 		r.comparable(conds, x.pos, "=")
 		x.operand, conds = conds[0], conds[1:]
+	}
+	if last := results[len(results)-1].base().typ; x.other != nil && last.OID == pgtype.Text && results[0].base().typ.OID == pgtype.Varchar ||
+		x.other != nil && last.OID == pgtype.Varchar && results[0].base().typ.OID == pgtype.Text { // ELSE decides
+		results[0] = r.coerce(results[0], pgtype.Of(last.OID), implicit)
 	}
 	x.typ = r.unify(results, "CASE")
 	for i := range x.whens {

@@ -1,6 +1,11 @@
 package sqlplan
 
-import "github.com/quorate/quorate/sqlplan/pgtype"
+import (
+	"fmt"
+
+	"github.com/quorate/quorate/internal/value"
+	"github.com/quorate/quorate/sqlplan/pgtype"
+)
 
 // castToReg resolves a cast to regclass and similar types, whose values are object ids.
 func (r *resolver) castToReg(x *cast, e expr) expr {
@@ -40,6 +45,9 @@ func (r *resolver) showObjects(q *query) *query {
 		t := q.cols[i].typ
 		if !r.isShownByName(t.OID) || r.err != nil {
 			return x
+		}
+		if c, ok := x.(*constant); ok && c.written != "" {
+			return &constant{node: c.node, val: value.String(fmt.Sprint(c.val.Int(), " ", c.written))}
 		}
 		number := &storageCast{node: node{x.base().pos, pgtype.Of(pgtype.Text)}, x: x, class: "TEXT"}
 		name := r.callOwn(x.base().pos, pgtype.InternalName(t.OID)+"out", x)

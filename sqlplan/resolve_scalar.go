@@ -1,6 +1,7 @@
 package sqlplan
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -82,7 +83,7 @@ func (r *resolver) adaptArguments(x *call) {
 				x.args[i] = r.binary(&binary{node: node{pos: x.pos}, op: "+", l: x.args[i-1], r: x.args[i]})
 			}
 		}
-	case x.name == "string_agg" && len(x.args) == 2 && x.args[0].base().typ.OID == pgtype.Bytea && pgtype.CastOf(x.args[1].base().typ.OID, pgtype.Bytea) == implicit && !notNull(x.args[1]):
+	case x.name == "string_agg" && len(x.args) == 2 && slices.Contains(typesOf(x.args), pgtype.Of(pgtype.Bytea)) && pgtype.CastOf(x.args[1].base().typ.OID, pgtype.Bytea) == implicit && !notNull(x.args[1]):
 		empty := &constant{node: node{x.pos, pgtype.Of(pgtype.Bytea)}, val: value.BlobBytes(nil)}
 		x.args[1] = r.unifyCall(&call{node: x.node, name: "coalesce", args: []expr{x.args[1], empty}})
 	case seesBlanks[x.name] && r.stored == "":
@@ -141,10 +142,11 @@ func (r *resolver) nullIf(x *call) expr {
 
 // typeConstant returns the result of pg_typeof(). Where the catalogues cannot be read to show a regtype, it is the name.
 func (r *resolver) typeConstant(pos int, t pgtype.Type) expr {
+	name := r.schema.path.readable(r.schema.nameTypes(pgtype.FormatName(cmp.Or(t.OID, pgtype.Unknown)), ""))
 	if r.write || t.OID == 0 || !r.hasTimes() {
-		return text(pos, r.schema.path.readable(r.schema.nameTypes(operandName(t), "")))
+		return text(pos, name)
 	}
-	return &inlinedArgument{node: node{pos, pgtype.Of(pgtype.RegType)}, x: &storageCast{node: node{pos, pgtype.Of(pgtype.OID)}, x: integer(pos, int64(t.OID)), class: "INTEGER"}}
+	return &constant{node: node{pos, pgtype.Of(pgtype.RegType)}, val: value.Int(int64(t.OID)), written: name}
 }
 
 // extremeType returns the type of min() and max().

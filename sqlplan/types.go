@@ -300,6 +300,9 @@ func (r *resolver) typeParam(x *param, oid uint32) {
 // convertConstant converts a literal to its stored form while planning, so that all nodes use the same value.
 func (r *resolver) convertConstant(x *constant, to pgtype.Type, c pgtype.CastContext) expr {
 	from := x.typ
+	if from.OID == pgtype.RegType && x.written != "" && isText(to.OID) {
+		return r.coerce(text(x.pos, x.written), to, c)
+	}
 	if x.val.IsNull() {
 		if pgtype.CastOf(from.OID, to.OID) < c {
 			r.cannotConvert(x.pos, from, to)

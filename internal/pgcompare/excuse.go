@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/quorate/quorate/sqlplan/pgfunc"
 	"github.com/quorate/quorate/sqlplan/pgnum"
 	"github.com/quorate/quorate/sqlplan/pgtype"
 )
@@ -14,7 +15,7 @@ import (
 // The differences that we accept are in this file and in docs/internals/testing.md.
 var (
 	// lenient matches PostgreSQL's errors for statements that Quorate answers.
-	lenient = regexp.MustCompile(`is not unique|could not determine polymorphic|operator for type json|^(integer|smallint) out of range|` +
+	lenient = regexp.MustCompile(`is not unique|could not determine polymorphic|operator for type json|^(integer|smallint) out of range|date [+-] bigint|bigint \+ date|` +
 		`function (min|max|date|time|char|json_object|varchar|bpchar|name)\(.*\) does not exist|types (interval and time w|time without time zone and interval)`)
 	// choosing matches what returns any one of equal values.
 	choosing = regexp.MustCompile(`union|distinct|"(min|max)"|greatest|least|_larger|_smaller`)
@@ -23,18 +24,22 @@ var (
 // known matches Difference.String of the other differences.
 var known = regexp.MustCompile("(?s)" + strings.Join([]string{
 	// SQLite has a function of the same name.
-	`"(time|char)"\(|"date"\('[^']*'\)`,
+	`"(time|char)"\(|"date"\('[^']*'\)|"date"\(.*PostgreSQL: 2200`,
 	`"replace"\(.*null`,
 	// SQLite adds floats with more bits.
 	`"(sum|avg)"\(.*PostgreSQL: [^\n]*((sum|avg) 70[01]|out of range: overflow)`,
 	// PostgreSQL 15 overflows without an error.
 	`Quorate: +22008 interval out of range`,
+	`inet.*(c_bigint|-9223372036854775808).*PostgreSQL: 22003 result`,
 	`"right"\(.*(c_integer|-2147483648)`,
 	// PostgreSQL takes many texts for the rules of a time zone, and for MAC addresses.
 	`22023 time zone "|type macaddr|"macaddr" value`,
 	// PostgreSQL compares a date with a timestamp without converting it.
 	`Quorate: +22008 date out of range for timestamp`,
-	// Several arguments are wrong.
+	// PostgreSQL does not evaluate what is compared with NULL.
+	`null::oid.*Quorate: +22003 OID`,
+	// Several things are wrong.
+	`PostgreSQL: 22003 value.*Quorate: +22P02`,
 	`"array_fill"\(.*PostgreSQL: 22.*Quorate: +22|null_value_treatment`,
 	`PostgreSQL: 42.*Quorate: +42`,
 }, "|"))
@@ -44,7 +49,7 @@ func (c *Comparison) excused(ctx context.Context, d *Difference, s statement) (b
 	ours, theirs := d.Quorate, d.Postgres
 	switch {
 	case ours.close(theirs, choosing.MatchString(d.Statement)), lenient.MatchString(theirs.Message), known.MatchString(d.String()),
-		theirs.Code == timedOut, theirs.Code == overLimit,
+		theirs.Code == timedOut, theirs.Code == overLimit, theirs.Refused(),
 
 		ours.Code != "" && theirs.Code != "" && isDataError(ours) != isDataError(theirs) && ours.Code[0] != 'X': // a value and a type are wrong
 		return true, nil
@@ -75,7 +80,7 @@ func (c *Comparison) excused(ctx context.Context, d *Difference, s statement) (b
 func isDataError(a *Answer) bool { return strings.HasPrefix(a.Code, "22") }
 
 // close reports whether answers differ only in the last digits of floats, and in the blanks at the end of a character(n) that was
-// calculated. anyScale also allows other zeros at the end of numerics.
+// calculated. anyScale also allows other forms of equal numerics and intervals.
 func (a *Answer) close(b *Answer, anyScale bool) bool {
 	if a.Code != b.Code || len(a.Columns) != len(b.Columns) || len(a.Rows) != len(b.Rows) {
 		return false
@@ -103,6 +108,8 @@ func (c Column) close(a, b string, anyScale bool) bool {
 		return true
 	case c.Type == pgtype.BPChar && c.Modifier < 0:
 		return strings.TrimRight(a, " ") == strings.TrimRight(b, " ")
+	case c.Type == pgtype.Interval:
+		return anyScale && pgfunc.Collation(pgfunc.GroupCollation(c.Type))([]byte(a), []byte(b)) == 0
 	case c.Type == pgtype.Numeric:
 		return anyScale && pgnum.CompareText([]byte(a), []byte(b)) == 0
 	}

@@ -84,7 +84,7 @@ func arrayPosition(ctx Context, args []value.Value) (value.Value, error) {
 	if args[0].IsNull() {
 		return value.Value{}, nil
 	}
-	if n == 3 && args[2].IsNull() {
+	if n == 3 && args[2].IsNull() && args[0].Text() != "[]" {
 		return fail(errcode.NullValueNotAllowed, "initial position must not be null")
 	}
 	a, found, err := positions(ctx, args)

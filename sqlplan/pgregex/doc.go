@@ -4,6 +4,6 @@
 // so a search takes linear time unless there are back references or lookaround. It counts its steps.
 //
 // Of the matches that begin first, the longest one is found, or the shortest if the expression prefers that. If the groups can divide
-// that match in several ways, alternatives with more parts win, and in PostgreSQL longer matches. Classes such as \w have only ASCII
+// that match in several ways, repeated groups and alternatives may get other parts than in PostgreSQL. Classes such as \w have only ASCII
 // characters, as in the locale C.
 package pgregex

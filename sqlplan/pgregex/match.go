@@ -121,7 +121,7 @@ func (r *run) follow(pc, at int) {
 			r.slots[in.n] = at
 		case progress:
 			if r.slots[in.n] == at {
-				pc++
+				pc, ok = pc+1, r.re.references || at == r.slots[0]
 			}
 		case accept:
 			if r.best == nil || at != r.best[1] && at < r.best[1] == r.re.shortest {

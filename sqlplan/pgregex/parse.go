@@ -156,7 +156,7 @@ func (p *parser) skipComments() {
 }
 
 func (p *parser) choice() *node {
-	all := &node{kind: choice, prefers: longest}
+	all, groups := &node{kind: choice, prefers: longest}, len(p.closed)
 	for more := true; more; more = p.take("|") {
 		list := &node{kind: sequence}
 		for p.skipComments(); p.rest != "" && !p.sees("|)"); p.skipComments() {
@@ -168,7 +168,9 @@ func (p *parser) choice() *node {
 	if len(all.subs) == 1 {
 		return all.subs[0]
 	}
-	slices.SortStableFunc(all.subs, func(a, b *node) int { return len(b.subs) - len(a.subs) })
+	if len(p.closed) == groups { // otherwise the order says which group matches
+		slices.SortStableFunc(all.subs, func(a, b *node) int { return len(b.subs) - len(a.subs) })
+	}
 	return all
 }
 

@@ -1,6 +1,7 @@
 package pgtime
 
 import (
+	"strconv"
 	"strings"
 	"time"
 
@@ -87,6 +88,9 @@ func FindZone(name string) (Zone, error) {
 	if moving, ok := zoneOfAbbreviation[folded]; ok {
 		loc, err := LoadLocation(moving)
 		return Zone{loc, strings.ToUpper(name)}, err
+	}
+	if _, err := strconv.Atoi(name); err == nil { // hours west of UTC, unlike in SET TIME ZONE
+		name = "UTC" + name
 	}
 	loc, err := LoadLocation(name)
 	return Zone{Location: loc}, err

@@ -298,6 +298,9 @@ func moveAddress(at int, f func(z, x, y *big.Int) *big.Int) operationCode {
 func addressDistance(a []value.Value) (value.Value, error) {
 	p, q, err := networkPair(a, "cannot subtract inet values of different sizes")
 	n := new(big.Int).Sub(addressNumber(p), addressNumber(q))
+	if n.BitLen() == 128 { // PostgreSQL calculates modulo 2^128
+		n.Sub(n, new(big.Int).Lsh(big.NewInt(int64(n.Sign())), 128))
+	}
 	if err == nil && !n.IsInt64() {
 		err = errAddressRange()
 	}
