@@ -1,6 +1,7 @@
 package sqlfsm
 
 import (
+	"fmt"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -38,6 +39,20 @@ func TestExamineUserTypes(t *testing.T) {
 	}
 	if _, err := Examine(t.Context(), path, true); err != nil {
 		t.Error(err)
+	}
+}
+
+// TestLargeType: types cannot double in size without end.
+func TestLargeType(t *testing.T) {
+	statements := []string{"CREATE TYPE t0 AS (a int, b int)"}
+	for i := range 10 {
+		statements = append(statements, fmt.Sprintf("CREATE TYPE t%d AS (a t%d, b t%[2]d)", i+1, i))
+	}
+	schema := withTypes(t, statements...).Schema()
+	for _, sql := range []string{"CREATE TYPE t11 AS (a t10, b t10)", "ALTER TYPE t0 ADD ATTRIBUTE c int"} {
+		if _, err := schema.Plan(sql, sqlplan.Options{}); err == nil || !strings.Contains(err.Error(), "nested fields") {
+			t.Errorf("%s: %v", sql, err)
+		}
 	}
 }
 

@@ -68,6 +68,27 @@ func (r *resolver) storable(pos int, name string, t pgtype.Type) {
 	}
 }
 
+// maxTypeParts limits the fields and base types of a type, with all those within them. Checks of values visit each.
+const maxTypeParts = 5000
+
+// checkTypeSizes refuses a definition that makes a type too large. One from a dump can also be circular or incomplete.
+func (r *resolver) checkTypeSizes(types *UserTypes, defined *UserType) {
+	if (defined.Kind == DomainType) != defined.isDomain() {
+		r.fail(0, errcode.InvalidTextRepresentation, "the definition of the type \"%s\" is not valid", defined.Name)
+	}
+	for _, t := range types.List {
+		parts := types.parts(t)
+		for i := 0; i < len(parts) && r.err == nil; i++ {
+			if inner := types.Of(parts[i].OID); inner != nil {
+				parts = append(parts, types.parts(inner)...)
+			}
+			if len(parts) > maxTypeParts {
+				r.fail(0, errcode.ProgramLimitExceeded, "type %s would have more than %d nested fields", t.Name, maxTypeParts)
+			}
+		}
+	}
+}
+
 // checkRowTypeName refuses a new table whose row type would have the name of another type.
 func (r *resolver) checkRowTypeName(name *tableRef) {
 	switch t := r.schema.Types.Named(name.name); {

@@ -48,7 +48,7 @@ func (p *parser) createDomain() statement {
 func (p *parser) alterDomain(target *tableRef) statement {
 	s := &alterDomain{target: target, change: constraint{pos: p.tok.pos}}
 	switch c := &s.change; {
-	case p.is("add"), p.is("set") && !p.peek().is("schema"):
+	case p.is("add"), p.is("set") && (p.peek().is("default") || p.peek().is("not")):
 		p.advance()
 		*c, _ = p.columnConstraint()
 		p.accept2("not", "valid")
@@ -109,6 +109,10 @@ func (r *resolver) constrainDomain(t *UserType, c *constraint, number int64) {
 	switch c.kind {
 	case "NULL", "NOT NULL":
 		d.NotNull = c.kind == "NOT NULL"
+	case "COLLATE": // all collations compare alike
+		if !isText(scalar(base.OID)) {
+			r.fail(c.pos, errcode.DatatypeMismatch, "collations are not supported by type %s", formatType(base))
+		}
 	case "DROP DEFAULT":
 		d.Default = ""
 	case "DEFAULT":

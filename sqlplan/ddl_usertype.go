@@ -19,6 +19,7 @@ func (r *resolver) defineType(tag string, t *UserType) *Plan {
 	plan := r.schemaPlan(tag, func(p *printer) { p.w(noDefinition) })
 	plan.Types = []TypeChange{{Op: DefineType, Relation: t.Key, NewName: t.Definition()}}
 	plan.types = r.schema.Types.With(t)
+	r.checkTypeSizes(plan.types, t)
 	return plan
 }
 

@@ -55,7 +55,7 @@ func (r *resolver) fillDefaults(s *insertStatement, item *rangeItem, columns []i
 				s.source.values.rows[k] = append(s.source.values.rows[k], x)
 			}
 		default:
-			if numbered && !s.source.isPlain() {
+			if (numbered || inherited) && !s.source.isPlain() {
 				s.source = rowByRow(s.source)
 			} else if s.source.core == nil || s.source.core.on != nil {
 				s.source = starOf(s.source)

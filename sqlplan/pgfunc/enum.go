@@ -46,6 +46,9 @@ func typesOf(ctx Context) TypeContext {
 // only added or renamed with all its values, and a domain gets only constraints that its values meet.
 var enumFunctions = []entry{
 	{"quorate_checked(text, any) any = q_checked; null level1", func(ctx Context, args []value.Value) (value.Value, error) {
+		if err := ctx.Spend(len(args[1].Bytes()) / partBytes); err != nil {
+			return value.Value{}, err
+		}
 		return args[1], typesOf(ctx).CheckValue(args[0].Text(), args[1])
 	}},
 	{"quorate_is_label(text, text) bool = q_is_label; level1", isLabel},
