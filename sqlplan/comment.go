@@ -55,6 +55,9 @@ func (p *parser) comment() statement {
 		p.advance()
 		s.part = p.nameAt()
 		p.expect("on")
+		if p.is("domain") && !p.peek().is("is") && !p.peek().isOp(".") {
+			p.unsupported(pos, "a comment on a constraint of a domain").WithHint("Use COMMENT ON DOMAIN.")
+		}
 		s.relation = p.tableName()
 	case "SCHEMA", "DATABASE":
 		p.advance()

@@ -32,14 +32,13 @@ func (p *parser) createDomain() statement {
 	p.accept("as")
 	s.base = p.declaredType()
 	for p.err == nil && p.startsColumnConstraint() {
-		null := p.is("null")
-		c, ok := p.columnConstraint()
-		if null {
-			c.kind = "NULL"
+		c := constraint{pos: p.tok.pos, kind: strings.ToUpper(p.tok.text)}
+		if p.accept("collate") {
+			p.collationName()
+		} else if !p.accept("null") {
+			c, _ = p.columnConstraint()
 		}
-		if ok || null {
-			s.constraints = append(s.constraints, c)
-		}
+		s.constraints = append(s.constraints, c)
 	}
 	return s
 }

@@ -285,6 +285,11 @@ func (r *resolver) numbered(sequence *Relation, except string) (users [][2]strin
 // dropNumbered refuses to drop a sequence that defaults of other tables use or, with CASCADE, plans to drop the defaults. what is
 // dropped.
 func (r *resolver) dropNumbered(pos int, what string, cascade bool, sequence *Relation, except string) (parts []*Plan) {
+	call := "nextval(" + quoteText(sequence.Sequence.Key)
+	if t := r.schema.Types.find(func(t *UserType) bool { return t.isDomain() && strings.Contains(t.Domain.Default, call) }); t != nil && !cascade {
+		r.fail(pos, errcode.DependentObjectsStillExist, "cannot drop %s because other objects depend on it", what).
+			WithDetail("type %s depends on sequence %s", t.Name, sequence.Name).WithHint("Drop the default of the domain first.")
+	}
 	var details, warnings []string
 	changes := make(map[string]*alterTable)
 	var tables []string

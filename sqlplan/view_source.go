@@ -91,7 +91,11 @@ func (r *resolver) writtenQuery(s *createView, view *Relation) string {
 	for _, c := range view.Columns {
 		names = append(names, QuoteIdentifier(c.Name))
 	}
-	if text = "SELECT " + strings.Join(names, ", ") + " FROM (" + text + ") query"; s.columns != nil {
+	head := "SELECT " + strings.Join(names, ", ") + " FROM ("
+	if s.columns == nil && strings.HasPrefix(text, head) { // the view is restored
+		return text
+	}
+	if text = head + text + ") query"; s.columns != nil {
 		text += " (" + strings.Join(names, ", ") + ")"
 	}
 	return text

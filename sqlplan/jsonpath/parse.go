@@ -32,7 +32,7 @@ type parser struct {
 // Parse reads a path. Errors are *errcode.Error.
 func Parse(text string) (*Path, error) {
 	p := &parser{rest: text}
-	if p.peek() == 0 {
+	if p.peek() == 0 || strings.Contains(text, "\x00") {
 		return nil, errcode.Newf(errcode.InvalidTextRepresentation, "invalid input syntax for type jsonpath: \"%s\"", text)
 	}
 	path := &Path{Strict: p.accept("strict")}
