@@ -29,6 +29,9 @@ func (n renaming) follow(s *Schema, plan *Plan) *Plan {
 		}
 		next := copyOf(rel)
 		next.ReadDeclaration(sql.String() + rel.sql[from:])
+		if rel.Kind == View {
+			s.renameInSource(rel, next, n)
+		}
 		plan.edits = append(plan.edits, edit{next.Name, next})
 	}
 	return plan
@@ -79,23 +82,23 @@ func aliasesOf(relation string, tokens []token) map[string]bool {
 	return aliases
 }
 
-// hasNestedJoin reports whether a relation is a view with a join in parentheses after another item of FROM.
+// hasNestedJoin reports whether a view has a join in parentheses after another item of FROM.
 func (rel *Relation) hasNestedJoin() bool {
-	if rel.Kind != View {
-		return false
-	}
 	tokens := storedTokens(rel.sql)
 	return slices.ContainsFunc(fromNames(tokens), func(i int) bool { return tokens[i-1].isOp("(") && !tokens[i-2].is("from") })
 }
 
 // sparingViews completes the plan of SQLite's RENAME or DROP COLUMN. These fail if any view has a nested join, whose columns SQLite does
-// not find then. So such views return NULLs meanwhile.
+// not find then. So such views return NULLs meanwhile. So do those whose written query changes.
 func (r *resolver) sparingViews(plan *Plan) *Plan {
 	if r.err != nil || r.schema.Level < feature.ClockReset || !plan.Schema {
 		return plan
 	}
 	parts, after := []*Plan{plan}, r.schema.After(plan)
-	for _, view := range r.schema.where((*Relation).hasNestedJoin) {
+	spared := func(rel *Relation) bool {
+		return rel.Kind == View && (rel.hasNestedJoin() || rel.sourceRemark() != after.find(rel.Name).sourceRemark())
+	}
+	for _, view := range r.schema.where(spared) {
 		if len(view.Columns) == 0 { // a table of it is missing
 			continue
 		}

@@ -3,7 +3,6 @@ package sqlplan
 import (
 	"fmt"
 	"hash/crc32"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -14,9 +13,15 @@ import (
 
 // The catalogues translate the stored query of a view back to PostgreSQL's SQL (show_query.go), which is not possible for all queries.
 // Then a comment in the declaration has the query as it was written, so that pg_dump gets one that can be restored. It counts only
-// while the stored query is the same: SQLite changes that when a table or column is renamed.
+// while the stored query is the same: SQLite changes that when a column is renamed.
 
 const sourceComment = "/* source "
+
+// The comment has no characters that would end it, or that count as quotes or ends of lines.
+var (
+	escapeSource   = strings.NewReplacer("%", "%25", "/", "%2F", "'", "%27", "\r", "%0D", "\n", "%0A", SchemaMark, "%01")
+	unescapeSource = strings.NewReplacer("%25", "%", "%2F", "/", "%27", "'", "%0D", "\r", "%0A", "\n", "%01", SchemaMark)
+)
 
 // sourceRemark returns the comment with the written query, after a blank; "" if the view has none.
 func (rel *Relation) sourceRemark() string {
@@ -36,8 +41,8 @@ func (rel *Relation) sourceStart() string {
 // writtenDefinition returns the definition of a view from its comment. ok is false if there is none that counts.
 func (s *Schema) writtenDefinition(view *Relation) (d Definition, ok bool) {
 	escaped, ok := strings.CutPrefix(view.sourceRemark(), view.sourceStart())
-	text, err := url.QueryUnescape(strings.TrimSuffix(escaped, " */"))
-	if !ok || err != nil {
+	text := unescapeSource.Replace(strings.TrimSuffix(escaped, " */"))
+	if !ok {
 		return d, false
 	}
 	for _, name := range view.references {
@@ -55,10 +60,34 @@ func (r *resolver) keepSource(s *createView, view *Relation, plan *Plan) {
 		return
 	}
 	if text := r.writtenQuery(s, view); r.restores(view, text) {
-		head := strings.TrimSuffix(view.sql, " AS "+view.viewQuery())
-		view.sql = head + view.sourceStart() + url.QueryEscape(text) + " */ AS " + view.viewQuery()
+		view.setSource(text)
 		plan.SQL = view.sql
 	}
+}
+
+func (rel *Relation) setSource(text string) {
+	rel.sql = "CREATE VIEW " + quoteName(rel.Name) + " " + rel.columnNames() + rel.sourceStart() + escapeSource.Replace(text) + " */ AS " + rel.viewQuery()
+}
+
+// renameInSource gives next the written query of view, in which a relation has a new name and its old one as the alias.
+func (s *Schema) renameInSource(view, next *Relation, n renaming) {
+	d, ok := s.writtenDefinition(view)
+	if !ok || n.column != "" {
+		return
+	}
+	parts := strings.Split(strings.TrimSuffix(d.Query.Plain[1:], ";"), Qualified(n.relation))
+	for i := 1; i < len(parts); i++ {
+		old := QuoteIdentifier(n.relation)
+		switch p := newParser(old + parts[i]); {
+		case p.label() != BareName(n.relation): // a longer name
+			parts[i] = Qualified(n.relation) + parts[i]
+		case p.is("as") || p.isName():
+			parts[i] = Qualified(n.to) + parts[i]
+		default:
+			parts[i] = Qualified(n.to) + " " + old + parts[i]
+		}
+	}
+	next.setSource(strings.Join(parts, ""))
 }
 
 // restores reports whether a shown query makes a view with the same columns.
