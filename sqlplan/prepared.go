@@ -60,7 +60,7 @@ func (p *parser) execute() *sessionStatement {
 		x.Args = commaList(p, func() string {
 			start := p.tok.pos
 			p.expr()
-			return p.src[start:p.last]
+			return p.text(start)
 		})
 		p.expectOp(")")
 	}

@@ -501,7 +501,18 @@ func (r *resolver) sets(list []assignment, item *rangeItem, sc *scope) []assignm
 		r.alwaysGenerated(a.x.base().pos, item.relation, &item.relation.Columns[columns[0]], "column \"%s\" can only be updated to DEFAULT", "")
 		a.x = r.assign(r.expr(a.x, sc), item, columns[0])
 	}
-	return r.updateTriggers(list, item)
+	return r.updateTriggers(withoutGenerated(list, item), item)
+}
+
+// withoutGenerated removes SET c = DEFAULT for generated columns, which SQLite refuses. If nothing is left, a column keeps its value.
+func withoutGenerated(list []assignment, item *rangeItem) []assignment {
+	rel := item.relation
+	list = slices.DeleteFunc(list, func(a assignment) bool { return rel.Columns[rel.column(a.columns[0].name)].Generated })
+	if i := slices.IndexFunc(rel.Columns, func(c Column) bool { return !c.Generated }); len(list) == 0 && i >= 0 {
+		name := rel.Columns[i].Name
+		return []assignment{{columns: []nameAt{{name: name}}, x: item.ref(&rangeColumn{emit: name}, 0)}}
+	}
+	return list
 }
 
 // setQuery resolves (a, b) = (SELECT …).

@@ -1,6 +1,8 @@
 package sqlplan
 
 import (
+	"cmp"
+	"maps"
 	"slices"
 	"strconv"
 
@@ -193,6 +195,9 @@ func (r *resolver) watchUpsert(s *insertStatement, item *rangeItem) {
 		return
 	}
 	several := s.source != nil && (s.source.values == nil || len(s.source.values.rows) > 1)
+	if several {
+		r.copyForUpsert(s, item.relation)
+	}
 	if several && !item.relation.WithoutRowid && item.rowidName() != "" {
 		once := expr(&emitCall{node: node{c.pos, boolType()}, name: "q_once", args: []expr{item.rowid()}})
 		if c.filter != nil { // AND would not say which is first
@@ -203,6 +208,36 @@ func (r *resolver) watchUpsert(s *insertStatement, item *rangeItem) {
 		return
 	}
 	r.first(s, func(x expr) expr { return &emitCall{node: *x.base(), name: "q_watch", args: []expr{x}} })
+}
+
+// copyForUpsert makes the subqueries of DO UPDATE read a copy of the target from before the statement, and of views on it.
+func (r *resolver) copyForUpsert(s *insertStatement, target *Relation) {
+	refs := r.references(func(p *printer) { p.conflict(s.conflict) })
+	readers := map[string][]*rangeItem{}
+	for item, inFrom := range refs.items {
+		if rel := item.relation; inFrom && rel != nil && (rel == target || slices.Contains(r.schema.sources(rel), target)) {
+			readers[rel.Name] = append(readers[rel.Name], item)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(readers)) {
+		source := relationItem(readers[name][0].relation, name)
+		source.zoned = readers[name][0].zoned
+		c := &cte{emit: r.ownName("before"), materialized: "MATERIALIZED", query: selection(nil, []fromItem{&tableRef{item: source}}, nil)}
+		used := map[string]bool{}
+		for _, item := range readers[name] {
+			item.zoned = &rawSQL{sql: quoteName(c.emit)} // the printer writes it in place of the relation
+			for _, column := range refs.columns[item] {
+				used[column.emit] = true
+			}
+		}
+		for _, column := range slices.Sorted(maps.Keys(used)) {
+			c.cols = append(c.cols, rangeColumn{emit: column})
+			c.query.addColumn(source.ref(&rangeColumn{emit: column}, 0))
+		}
+		s.with = cmp.Or(s.with, &with{})
+		s.with.ctes, c.with = append(s.with.ctes, c), s.with
+		s.first = append(s.first, &rawSQL{sql: "(SELECT count(*) >= 0 FROM " + quoteName(c.emit) + ")"}) // makes the copy
+	}
 }
 
 // first makes an INSERT call a function before it inserts the first row.
