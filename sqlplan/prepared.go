@@ -91,7 +91,10 @@ func (s *Schema) WithArguments(path SearchPath, text string, types []uint32, arg
 		}
 		arg := "(" + args[n-1] + ")"
 		if oid := types[n-1]; oid != 0 {
-			arg = "(CAST(" + arg + " AS " + s.TypeSQL(path, oid) + "))"
+			arg = "CAST(" + arg + " AS " + s.TypeSQL(path, oid) + ")"
+		}
+		if l.byteAt(t.end) == '.' { // a field is selected
+			arg = "(" + arg + ")"
 		}
 		if b.Len()+len(arg) > maxBytes {
 			return "", errcode.Newf(errcode.ProgramLimitExceeded, "the statement with its arguments takes more than %d bytes", maxBytes)
