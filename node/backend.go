@@ -139,6 +139,9 @@ func (n *Node) execute(ctx context.Context, kind sqlfsm.Kind, statements []sqlpl
 	if slices.ContainsFunc(statements, func(b sqlplan.Bound) bool { return b.Plan.NeedsTransaction() }) {
 		return n.executeLocked(ctx, statements, math.MaxInt)
 	}
+	if kind == sqlfsm.KindLoad && slices.ContainsFunc(statements, func(b sqlplan.Bound) bool { return b.Plan.DefinesTemporary() }) {
+		return nil, errcode.Newf(errcode.FeatureNotSupported, "an import cannot create temporary relations").WithHint("Execute the script with psql.")
+	}
 	if err := n.refuseScanOrder(ctx, statements); err != nil {
 		return nil, err
 	}

@@ -32,10 +32,10 @@ func expectRow(t *testing.T, conn *pgconn.PgConn, sql, want string) {
 
 // TestLargeCopy copies more than fits into one entry. The leader changes while the pieces are sent.
 func TestLargeCopy(t *testing.T) {
-	c := startCluster(t, 3)
+	c := startClusterWith(t, 3, func(int) vfs.FS { return vfs.OS{} }, func(c *Config) { c.SnapshotBytes, c.SnapshotEntries, c.SegmentBytes = 24<<20, 100_000, 1<<20 })
 	follower := c.nodes[(c.leader(t)+1)%3]
 	conn, other := connectTo(t, follower), connectTo(t, follower)
-	expectRow(t, conn, "CREATE TABLE t (id serial PRIMARY KEY, v text)", "")
+	expectRow(t, conn, "CREATE TABLE t (v text)", "")
 	const rows = 360
 	line := strings.Repeat("x", 99_999) + "\n"
 	from, to := io.Pipe()
@@ -63,9 +63,10 @@ func TestLargeCopy(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, n := range c.nodes {
-		expectRow(t, connectTo(t, n), "SELECT count(*), max(id), sum(length(v)), (SELECT count(*) FROM _quorate_pieces) FROM t", "[360 360 35999640 0]")
+		expectRow(t, connectTo(t, n), "SELECT count(*), sum(length(v)), (SELECT count(*) FROM _quorate_pieces) FROM t", "[360 35999640 0]")
 	}
 	expectRow(t, other, "SELECT count(*) FROM pg_stat_progress_copy", "[0]")
+	until(t, "the log is compacted, although it has few entries", func() bool { return follower.view.Load().raft.Base > 0 })
 }
 
 // TestPiecesOfFailedCommit: the node deletes what it has sent ahead.
@@ -98,5 +99,33 @@ func TestTransactionInMixedCluster(t *testing.T) {
 		expectRow(t, conn, "BEGIN", "")
 		expectRow(t, conn, "INSERT INTO tn1 VALUES (2)",
 			"interactive transactions cannot be used yet: n3 runs version test, which supports level 0 at most (SQLSTATE 0A000)")
+	}
+}
+
+// TestNumbersOfLongStatement: a statement that leaves the log to run as a transaction leaves no gap.
+func TestNumbersOfLongStatement(t *testing.T) {
+	conn := connectTo(t, startCluster(t, 1).nodes[0])
+	expectRow(t, conn, "CREATE TABLE t (id serial, n int)", "")
+	expectRow(t, conn, "INSERT INTO t (n) SELECT n FROM generate_series(0, 700000) n WHERE n & 65535 = 0", "")
+	expectRow(t, conn, "SELECT min(id), max(id), nextval('t_id_seq') FROM t", "[1 11 12]")
+}
+
+// TestTemporaryLimits has the cases in which temporary tables differ from PostgreSQL's.
+func TestTemporaryLimits(t *testing.T) {
+	n := startCluster(t, 1).nodes[0]
+	conn := connectTo(t, n)
+	expectRow(t, conn, "CREATE TYPE mood AS ENUM ('sad')", "")
+	before := n.Schema().Version
+	expectRow(t, conn, "CREATE TEMP TABLE t (m mood, n serial); INSERT INTO t VALUES ('sad')", "")
+	if index := n.progress.applied(); uint64(index) != before {
+		t.Errorf("the log has grown from %d to %d", before, index)
+	}
+	expectRow(t, conn, "EXPLAIN SELECT * FROM t", "[")
+	expectRow(t, connectTo(t, n), "DROP TYPE mood", "")
+	expectRow(t, conn, "SELECT relname FROM pg_class WHERE relname = 't'", "[t]")
+	expectRow(t, conn, "ALTER TABLE t DROP m; SELECT * FROM t", "[1]")
+	expectRow(t, conn, "CREATE TEMP TABLE a (id integer PRIMARY KEY AUTOINCREMENT)", "0A000")
+	if err := loadText(t, n, "dump", "-- Quorate SQL dump, format 2\nCREATE TABLE \"⟦temp⟧u\" (a INTEGER) STRICT;\n", 1<<20); !strings.Contains(fmt.Sprint(err), "temporary") {
+		t.Errorf("an import of a temporary table: %v", err)
 	}
 }

@@ -7,9 +7,11 @@ import (
 
 	"github.com/quorate/quorate/internal/errcode"
 	"github.com/quorate/quorate/internal/sqlite"
+	"github.com/quorate/quorate/internal/sqltext"
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/sqlfsm/sequences"
 	"github.com/quorate/quorate/sqlplan"
+	"github.com/quorate/quorate/sqlplan/pgtype"
 )
 
 // In a transaction's copy of the database, temporary relations are like all others, apart from their names (sqlplan.IsTemporary).
@@ -61,13 +63,25 @@ func (m *Temporary) Schema(base *sqlplan.Schema) *sqlplan.Schema {
 	if m.base != base {
 		m.base, m.schema, m.shown = base, base.Clone(), nil
 		for _, rel := range m.relations {
-			m.schema.Add(rel)
+			m.schema.Add(withKnownTypes(rel, base.Types))
 		}
 		if len(m.routines) > 0 {
 			m.schema.Routines = base.Routines.With(m.routines...)
 		}
 	}
 	return m.schema
+}
+
+// withKnownTypes returns a relation in which columns have no type if another session has dropped theirs.
+func withKnownTypes(rel *sqlplan.Relation, types *sqlplan.UserTypes) *sqlplan.Relation {
+	known := *rel
+	known.Columns = slices.Clone(rel.Columns)
+	for i, c := range rel.Columns {
+		if types.StoredTypeName(c.Type.OID) == "" {
+			known.Columns[i].Type = pgtype.Type{}
+		}
+	}
+	return &known
 }
 
 // over is Schema for a published schema. m may be nil.
@@ -111,6 +125,11 @@ func (t *Transaction) addTemporary() error {
 			return err
 		}
 		for i := 0; i < len(list) && err == nil; i++ {
+			if table == "_quorate_types" {
+				if _, known := t.shown.schema.Types.StoredType(list[i][2].Text()); !known {
+					continue // see withKnownTypes
+				}
+			}
 			err = s.Run(list[i]...)
 		}
 		if s.Finalize(); err != nil {
@@ -169,6 +188,9 @@ func (t *Transaction) defineTemporary(p *transactionPart, run func() error) erro
 	after.nextID, c.schema = before.nextID, &after
 	gone, made := difference(before.objects, after.objects)
 	for _, o := range slices.Concat(gone, made) {
+		if o.kind == tableObject && o.isTemporary() && hasWord(o.sql, "AUTOINCREMENT") {
+			return notSupported("AUTOINCREMENT in a temporary table is not supported").WithHint("Use serial.")
+		}
 		if !o.isTemporary() {
 			return errcode.Newf(errcode.InvalidTableDefinition, `permanent relation "%s" cannot depend on a temporary one`, o.table)
 		}
@@ -183,6 +205,17 @@ func (t *Transaction) defineTemporary(p *transactionPart, run func() error) erro
 		}
 	}
 	return nil
+}
+
+// hasWord reports whether SQL has a keyword.
+func hasWord(sql, keyword string) bool {
+	s := sqltext.Scanner{SQL: sql}
+	for token := s.Next(); token != ""; token = s.Next() {
+		if strings.EqualFold(token, keyword) {
+			return true
+		}
+	}
+	return false
 }
 
 // OnCommit returns the temporary tables that were created with an action.
@@ -221,6 +254,9 @@ func (t *Transaction) saveTemporary() (m *Temporary, err error) {
 	}
 	if !defined && !written {
 		return t.temporary, nil
+	}
+	if t.tooOld() && t.reads != nil { // its entry must name its snapshot
+		return nil, errTooOld(t.fsm.options.ReaderAgeBytes)
 	}
 	if t.lost || t.tooOld() {
 		if err := t.remake(t.tooOld()); err != nil {

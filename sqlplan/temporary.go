@@ -32,9 +32,10 @@ const (
 	DropTable
 )
 
-// DefinesTemporary reports whether a plan without parts is DDL on temporary relations.
+// DefinesTemporary reports whether a plan, or one of its parts, is DDL on temporary relations.
 func (p *Plan) DefinesTemporary() bool {
-	return p.Schema && (namesTemporary(p.SQL) || slices.ContainsFunc(p.Types, func(c TypeChange) bool { return IsTemporary(c.Relation) }))
+	return p.Schema && (namesTemporary(p.SQL) || slices.ContainsFunc(p.Parts, (*Plan).DefinesTemporary) ||
+		slices.ContainsFunc(p.Types, func(c TypeChange) bool { return IsTemporary(c.Relation) }))
 }
 
 // namesTemporary reports whether SQL has the name of a temporary relation outside of strings.
@@ -53,7 +54,8 @@ func namesTemporary(sql string) bool {
 
 // usesTemporary reports whether a plan may need the session's temporary relations.
 func (p *Plan) usesTemporary() bool {
-	return IsTemporary(p.SQL) || p.DefinesTemporary() || slices.ContainsFunc(p.Parts, (*Plan).usesTemporary)
+	return IsTemporary(p.SQL) || p.DefinesTemporary() || slices.ContainsFunc(p.Parts, (*Plan).usesTemporary) ||
+		slices.ContainsFunc(p.Steps, func(s Step) bool { return IsTemporary(s.SQL) }) || p.Explain != nil && p.Explain.Statement.usesTemporary()
 }
 
 // PlanDropTables plans DROP TABLE … CASCADE for stored names.
