@@ -54,7 +54,7 @@ func defaultForm(x expr, t pgtype.Type) string {
 	case *arrayList:
 		return arrayDefault
 	case *constant:
-		if x.typ.OID == pgtype.Unknown && !x.val.IsNull() && pgtype.IsNumber(t.OID) && t.OID != pgtype.Int4 {
+		if x.typ.OID == pgtype.Unknown && !x.val.IsNull() && pgtype.IsNumber(t.OID) && t.OID != pgtype.Int4 && t.OID != pgtype.Numeric {
 			return quotedDefault
 		}
 	}
@@ -69,8 +69,6 @@ func (s *Schema) writtenDefault(v value.Value, t pgtype.Type, form string) strin
 	case err != nil:
 	case form == quotedDefault && pgtype.IsNumber(t.OID) && t.OID != pgtype.Numeric:
 		return quoteText(string(text)) + "::" + formatType(t)
-	case form == "" && t.OID == pgtype.Numeric && len(text) < 10 && strings.Trim(string(text), "0123456789") == "":
-		return string(text)
 	case form == arrayDefault && pgtype.ElementOf(t.OID) != 0:
 		a, err := pgtype.ReadArray(pgtype.ElementOf(t.OID), v.Bytes())
 		if err != nil || len(a.Dimensions) > 1 {

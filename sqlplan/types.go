@@ -121,7 +121,7 @@ func needsZone(from, to uint32) bool {
 // be checked or rounded.
 func sameStored(from, to uint32) bool {
 	if a, b := pgtype.ElementOf(from), pgtype.ElementOf(to); a != 0 && b != 0 {
-		return sameStored(a, b)
+		return sameStored(a, b) && (from == to || !pgtype.IsVector(from)) // a vector is stored without its lower bound
 	}
 	from, to = pgtype.StoredAs(from), pgtype.StoredAs(to)
 	isObject := func(oid uint32) bool { return oid == pgtype.OID || pgtype.IsReg(oid) }

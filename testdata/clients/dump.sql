@@ -21,3 +21,5 @@ create index services_tenant on services (tenant_id desc, lower(settings::text))
 create view expensive as select t.name, s.price from services s join tenants t on t.id = s.tenant_id where s.price > 100;
 comment on table services is 'what tenants run';
 comment on column services.price is 'a month';
+insert into tenants values (1, E'tab\there', 'old', '2024-05-06 07:08:09+02');
+insert into services (tenant_id, price, settings) values (1, 120.5, '{"a": null}');

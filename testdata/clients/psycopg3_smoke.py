@@ -81,4 +81,14 @@ def server_cursor():
 
 
 show("cursor on the server", server_cursor)
-show("copy", lambda: query("copy p3 from stdin"))
+
+
+def copy():
+    with connection.cursor() as c:
+        with c.copy("copy p3 (id, s) from stdin") as rows:
+            rows.write_row((1000, "a\tb"))
+        with c.copy("copy (select id, s from p3 where id = 1000) to stdout") as rows:
+            return list(rows.rows())
+
+
+show("copy", copy)

@@ -58,13 +58,8 @@ create view per_tenant as
 create view "Mixed View" as select "Id", "order" as "Order" from "Mixed Case";
 create view everything as select * from bare;
 
-select version() like '%Quorate%' as quorate \gset
-\if :quorate
-  create trigger keep_names after update of name on tenants when (new.name <> old.name) begin update services set name = new.name where tenant_id = new.id\; end;
-\else
-  create function keep_names() returns trigger language plpgsql as 'begin update services set name = new.name where tenant_id = new.id; return new; end';
-  create trigger keep_names after update of name on tenants for each row when (new.name <> old.name) execute function keep_names();
-\endif
+create function keep_names() returns trigger language plpgsql as 'begin update services set name = new.name where tenant_id = new.id; return new; end';
+create trigger keep_names after update of name on tenants for each row when (new.name <> old.name) execute function keep_names();
 
 -- Expressions in definitions.
 create table facts (

@@ -1,0 +1,2 @@
+alter table accounts drop plan;
+drop type plan;
