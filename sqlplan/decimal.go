@@ -315,7 +315,7 @@ func (c *tableChange) checkConversion(pos int, col *Column) {
 	mentions := func(name string) string {
 		return " AND q_iregexp_1(" + quoteText(`\W`+regexp.QuoteMeta(quoteName(name))+`\W`) + ", sql)"
 	}
-	c.before = append(c.before, c.refusal("sqlite_schema WHERE type = 'trigger'"+mentions(c.rel.Name)+mentions(col.Name),
+	c.after = append(c.after, c.refusal("sqlite_schema WHERE type = 'trigger'"+mentions(c.rel.Name)+mentions(col.Name),
 		errcode.FeatureNotSupported, message, "'Drop the trigger ' || name || ', and create it again afterwards.'"))
 }
 

@@ -28,7 +28,7 @@
 //   - Set operations have PostgreSQL's precedence, and joins with commas its grouping. Columns of a subquery get unique
 //     names.
 //   - A query used as a value is refused if it returns several rows (21000).
-//   - sum() and avg() of numerics collect them in a JSON array, which q_numeric_sum adds as decimals.
+//   - sum() of bigint and numeric, and avg() of all exact numbers, are pgfunc's aggregates.
 //   - LIMIT NULL means no limit, DEFAULT in VALUES is the column's default, GREATEST and LEAST ignore NULLs, and ->>
 //     returns text.
 //
@@ -40,8 +40,7 @@
 // beyond its storage class is a CHECK named "quorate <type> <modifiers>", from which the state machine makes
 // PostgreSQL's error.
 //
-// Numerics are calculated as decimals and then rounded to the digits of a double. Stored ones are rounded to the
-// column's scale. Zeros at the end are shown if the scale is known (scale.go).
+// Numerics are exact (decimal.go). At feature level 0 they have the digits of a double (scale.go).
 //
 // A column without a type, which PostgreSQL does not have, can hold any value. Comparisons and arithmetic with it
 // follow SQLite's rules.

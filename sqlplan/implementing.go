@@ -95,7 +95,8 @@ func castNamed(x *call) (to pgtype.Type, ok bool) {
 	return pgtype.Of(oid), (isText(oid) || pgtype.IsString(from) || from == oid || sameStored(oid, from)) && pgtype.CastOf(from, oid) >= explicit
 }
 
-// isIdentityCast reports whether the name of a call is the type of its argument. date, time and json are functions of SQLite.
+// isIdentityCast reports whether the name of a call is a type with the values of its argument. date, time and json are functions of SQLite.
 func isIdentityCast(x *call) bool {
-	return x.name == pgtype.InternalName(x.args[0].base().typ.OID) && pgfunc.Lookup(x.name, feature.Released) == nil
+	from := x.args[0].base().typ.OID
+	return x.name == "oid" && isInteger(from) || x.name == pgtype.InternalName(from) && pgfunc.Lookup(x.name, feature.Released) == nil
 }

@@ -125,6 +125,9 @@ func (r *resolver) withoutModifier(e expr) expr {
 func (r *resolver) nullIf(x *call) expr {
 	first := x.args[0].base().typ
 	t, ok := commonType(typesOf(x.args))
+	if ok && isFloat(t.OID) && isInteger(first.OID) {
+		x.args[0] = r.toFloat(x.args[0])
+	}
 	if ok && r.hasDecimals() && pgfunc.GroupCollation(t.OID) != "" && sameElements(typesOf(x.args)) && !pgtype.HasRows(t.OID) {
 		r.unify(x.args, "NULLIF")
 		x.args[0] = r.byValue(x.args[0])

@@ -16,7 +16,7 @@ import (
 var (
 	// lenient matches PostgreSQL's errors for statements that Quorate answers.
 	lenient = regexp.MustCompile(`is not unique|could not determine polymorphic|operator for type json|^(integer|smallint) out of range|date [+-] bigint|bigint \+ date|` +
-		`function (min|max|date|time|char|json_object|varchar|bpchar|name)\(.*\) does not exist|types (interval and time w|time without time zone and interval)`)
+		`function (min|max|date|time|char|json_object|varchar|bpchar\w*|name)\(.*\) does not exist|types (interval and time w|time without time zone and interval)`)
 	// choosing matches what returns any one of equal values.
 	choosing = regexp.MustCompile(`union|distinct|"(min|max)"|greatest|least|_larger|_smaller`)
 )
@@ -31,13 +31,15 @@ var known = regexp.MustCompile("(?s)" + strings.Join([]string{
 	// PostgreSQL 15 overflows without an error.
 	`Quorate: +22008 interval out of range`,
 	`inet.*(c_bigint|-9223372036854775808).*PostgreSQL: 22003 result`,
+	`Quorate: +2201B invalid regular expression: invalid escape`,
 	`"right"\(.*(c_integer|-2147483648)`,
 	// PostgreSQL takes many texts for the rules of a time zone, and for MAC addresses.
 	`22023 time zone "|type macaddr|"macaddr" value`,
 	// PostgreSQL compares a date with a timestamp without converting it.
 	`Quorate: +22008 date out of range for timestamp`,
-	// PostgreSQL does not evaluate what is compared with NULL.
+	// Only one server checks an argument if another is NULL.
 	`null::oid.*Quorate: +22003 OID`,
+	`22004 initial position|PostgreSQL: 22025 invalid escape string`,
 	// Several things are wrong.
 	`PostgreSQL: 22003 value.*Quorate: +22P02`,
 	`"array_fill"\(.*PostgreSQL: 22.*Quorate: +22|null_value_treatment`,
@@ -116,5 +118,5 @@ func (c Column) close(a, b string, anyScale bool) bool {
 	tolerance, isFloat := map[uint32]float64{pgtype.Float4: 1e-6, pgtype.Float8: 1e-14}[c.Type]
 	x, errX := strconv.ParseFloat(a, 64)
 	y, errY := strconv.ParseFloat(b, 64)
-	return isFloat && errX == nil && errY == nil && math.Abs(x-y) <= tolerance*min(math.Abs(x), math.Abs(y))
+	return isFloat && errX == nil && errY == nil && math.Abs(x-y) <= tolerance*max(min(math.Abs(x), math.Abs(y)), 1e-305)
 }

@@ -22,6 +22,7 @@
 //	q_neg(x)                              -x, or an error if it overflows
 //	q_shl(x, n, bits), q_shr              << and >> of an integer with so many bits
 //	q_numeric_add _sub _mul _div _mod     decimal arithmetic; _div does not truncate
+//	q_decimal_add _sub _mul _div _pow _neg   the same for the exact form of numeric (decimal.go)
 //	q_power(x, y)                         the operator ^
 //	q_numeric_sum(array), q_numeric_avg   of the numerics in a JSON array, exactly: SQLite's
 //	                                      sum() adds doubles
@@ -63,6 +64,5 @@
 //
 // # Differences from PostgreSQL
 //
-// clock_timestamp() is now(): a command has only one time. CURRENT_TIME has no time zone. Regular expressions are those
-// of RE2 (pattern.go). Numeric results have the precision of a double: 1/3 has 16 digits, and avg() no trailing zeros.
+// clock_timestamp() is now(): a command has only one time. docs/reference/scalar-types.md has the others.
 package pgfunc

@@ -99,7 +99,8 @@ func (d Decimal) lnMagnitude() int {
 	if distance := d.plus(one.Neg()); distance.Abs().Compare(Scaled(1, 1)) <= 0 {
 		return distance.magnitude()
 	}
-	ln := math.Abs(estimate(d.ln(estimateBits)))
+	weight, _ := d.firstGroup() // PostgreSQL looks at two groups
+	ln := math.Abs(estimate(d.Trunc((1 - weight) * groupDigits).ln(estimateBits)))
 	if ln < 0.1 {
 		return -1
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// Arithmetic on numeric. A stored numeric stands for its shortest decimal form, so that 0.1 + 0.2 is 0.3. A result is
+// Arithmetic on the inexact form of numeric. A stored numeric stands for its shortest decimal form, so that 0.1 + 0.2 is 0.3. A result is
 // exact if a double can hold it, and else the nearest double (1/3, or a product with too many digits).
 
 // maxRoundDigits bounds the digits argument of round() and trunc(), beyond which it has no effect.

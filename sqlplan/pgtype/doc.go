@@ -10,8 +10,9 @@
 //	smallint integer bigint   INTEGER
 //	oid                       INTEGER          0 … 4294967295
 //	boolean                   INTEGER          0 or 1
-//	real double precision     REAL             no NaN: SQLite has none (22003)
-//	numeric                   INTEGER or REAL  INTEGER if it is an integer of 64 bits,
+//	real double precision     REAL             no NaN: SQLite has none
+//	numeric                  TEXT             1.50, NaN (package pgnum)
+//	numeric, inexact form    INTEGER or REAL  INTEGER if it is an integer of 64 bits,
 //	                                           else the double whose shortest
 //	                                           decimal form is the number; a number
 //	                                           without one is refused (22003)
@@ -32,7 +33,7 @@
 //	range                     TEXT             [1,5) with the bounds' forms, or empty
 //
 // Dates, times and intervals are those of package pgtime. Their texts have the order of the times, so that SQLite's comparison
-// and max() are right. Intervals are compared with q_interval_order (package pgfunc), but GROUP BY, DISTINCT and unique indexes
+// and max() are right. Intervals are compared with q_interval_order (package pgfunc), but unique indexes
 // compare them as text: there '1 day' and '24 hours' differ.
 //
 // At feature level 0 they are those of version 0.1.0 (Encoding.Released, files released_….go): only years 0001 to 9999, and only
