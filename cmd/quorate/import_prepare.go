@@ -59,7 +59,11 @@ func (f *importFile) prepare(ctx context.Context, out io.Writer, at *admin.Impor
 
 func (f *importFile) preparePostgreSQL(ctx context.Context) (*importSource, error) {
 	crlf := f.text.CRLF
-	outline, err := sqldump.Survey(f.text)
+	var extensions []string
+	for _, e := range sqlplan.Extensions {
+		extensions = append(extensions, e.Name)
+	}
+	outline, err := sqldump.Survey(f.text, extensions...)
 	if err != nil {
 		return nil, importFailed(f.name, err)
 	}

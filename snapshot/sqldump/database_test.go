@@ -28,6 +28,7 @@ func openDatabase(t testing.TB, path string) *database {
 	if err := c.Exec("PRAGMA synchronous=OFF; PRAGMA journal_mode=MEMORY"); err != nil {
 		t.Fatal(err)
 	}
+	c.SetCollations(func(name string) sqlite.Collation { return pgfunc.Collation(name) })
 	return &database{c, path}
 }
 

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/internal/sqltext"
@@ -17,6 +18,7 @@ type Outline struct {
 	CRLFLine   int // Reader.CRLFLine
 	instead    map[int64]replacement
 	skipped    []skipped
+	extensions []string
 	defining   []Statement
 	other      *Statement // the \connect to another database
 
@@ -37,9 +39,9 @@ type skipped struct {
 	count  int
 }
 
-// Survey reads a whole script.
-func Survey(in io.Reader) (*Outline, error) {
-	o := &Outline{instead: make(map[int64]replacement), tables: make(map[string]*draft)}
+// Survey reads a whole script. extensions are those that a cluster can create.
+func Survey(in io.Reader, extensions ...string) (*Outline, error) {
+	o := &Outline{extensions: extensions, instead: make(map[int64]replacement), tables: make(map[string]*draft)}
 	r := NewReader(in, PostgreSQL, 0, 1)
 	for {
 		s, err := r.Next()
@@ -114,7 +116,7 @@ const (
 	noRoles     = "owners, roles and privileges are not imported: a cluster has none"
 	noDatabases = "databases are not created: everything is imported into one, which --database chooses"
 	noComments  = "comments are imported only for schemas and what they contain"
-	noExtension = "extensions are not imported"
+	noExtension = "extensions that are not built in are not imported"
 	noEscapes   = "backslashes in strings are ordinary characters, although the file sets standard_conforming_strings to off"
 	noObjects   = "large objects are not imported"
 	noStorage   = "storage settings of tables are not imported"
@@ -154,7 +156,10 @@ func (o *Outline) read(s Statement) error {
 			o.skip(s, noComments)
 		}
 	case word(0, "CREATE", "DROP") && word(1, "EXTENSION"):
-		o.skip(s, noExtension)
+		builtIn := func(name string) bool { return hasWords(t, name) || hasWords(t, `"`+name+`"`) }
+		if !slices.ContainsFunc(o.extensions, builtIn) {
+			o.skip(s, noExtension)
+		}
 	case word(0, "CREATE") && word(1, "SCHEMA") && word(2, "public"):
 		o.replace(s.End, "CREATE SCHEMA IF NOT EXISTS public", PostgreSQL)
 	case word(0, "SET") && (word(1, "datestyle", "timezone") || word(1, "TIME")) && !hasWords(t, "UTC") && !hasWords(t, "ISO"):

@@ -24,8 +24,8 @@ describe() {
     psql -X -q -a -A -P footer=off -f describe/commands.sql "$1" 2>&1 | sed -E 's/\|[0-9]+ (bytes|kB|MB)\|/|size|/'
 }
 
-# dumped CONNECTION shows a dump, without what depends on versions and users.
-dumped() { pg_dump --no-owner "$1" | grep -vE '^(--|$|SET |\\(un)?restrict)'; }
+# dumped CONNECTION shows a dump, without what depends on versions and users. Quorate has no comments on extensions.
+dumped() { pg_dump --no-owner "$1" | grep -vE '^(--|$|SET |COMMENT ON EXTENSION|\\(un)?restrict)'; }
 
 # load CONNECTION runs a script.
 load() { psql -X -q -v ON_ERROR_STOP=1 -o /dev/null -c 'set client_min_messages = warning' -f - "$1"; }

@@ -1,6 +1,7 @@
 create schema shop;
 create schema "Old Shop";
 comment on schema shop is 'what''s sold';
+create extension pgcrypto;
 create type shop.state as enum ('new', 'paid', 'sent');
 create type shop.size as (width int, unit text);
 create domain shop.email as text check (value like '%@%');
