@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/snapshot/sqldump"
 	"github.com/quorate/quorate/sqlfsm"
 	"github.com/quorate/quorate/sqlfsm/adopt"
+	"github.com/quorate/quorate/sqlplan/pgfunc"
 )
 
 // openDatabase returns the dump of an SQLite database. The database of another program is first converted, in a copy.
@@ -51,6 +52,7 @@ func openDatabase(ctx context.Context, f *importFile, path string) (*importSourc
 	if err != nil {
 		return nil, fileError(f.name, err)
 	}
+	db.SetCollations(func(name string) sqlite.Collation { return pgfunc.Collation(name) })
 	leftOut, err := sqldump.LeftOut(db)
 	if err == nil && len(leftOut) > 0 {
 		err = importFailed(f.name, &sqlfsm.UnfitError{Findings: leftOut})

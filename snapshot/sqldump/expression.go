@@ -68,7 +68,11 @@ func (x *translation) text(tokens []sqltext.Token) string {
 		if i > 0 {
 			b.WriteString(x.sql[tokens[i-1].End:tokens[i].Start])
 		}
-		if text, n := x.call(tokens[i:]); n > 0 {
+		text, n := x.call(tokens[i:])
+		if n == 0 {
+			text, n = x.decimalOperand(tokens[i:])
+		}
+		if n > 0 {
 			b.WriteString(text)
 			i += n
 			continue

@@ -23,7 +23,7 @@ var shellFunctions = set(`acos acosh asin asinh atan atan2 atanh avg bm25 ceil c
 	sign sin sinh snippet sqlite_version sqrt strftime substring subtype sum tan tanh time total total_changes trunc unixepoch upper`)
 
 // ownFunctions are Quorate's functions whose names do not begin with q_.
-var ownFunctions = set("regexp nextval setval currval lastval cot hashtext hashtextextended pg_notify")
+var ownFunctions = set("regexp regexp_1 nextval setval currval lastval cot hashtext hashtextextended pg_notify")
 
 // argumentsMax is SQLITE_MAX_FUNCTION_ARG of version 3.40.
 const argumentsMax = 127
