@@ -8,6 +8,7 @@ import (
 	"github.com/quorate/quorate/internal/errcode"
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/sqlplan"
+	"github.com/quorate/quorate/sqlplan/pgfunc"
 )
 
 // stepRun executes the steps of a statement (sqlplan.Step) while the workspace collects their changes.
@@ -73,6 +74,11 @@ func (t *Transaction) runSteps(steps []sqlplan.Step, args []value.Value, result 
 			failure := *step.Failure
 			return &failure
 		}
+		if step.Upserts && slices.ContainsFunc(w.events[events:], func(e rowEvent) bool {
+			return e.direct && e.old != nil && e.table == step.Writes && run.written[rowName{table: e.table, number: e.oldNumber}]
+		}) {
+			return pgfunc.UpsertedTwice()
+		}
 		run.note(step, w.events[events:])
 		if step.Unchanged != "" {
 			last.Rows = run.unchanged(step.Unchanged, &last.Rows)
@@ -94,6 +100,9 @@ func (run *stepRun) note(step *sqlplan.Step, events []rowEvent) {
 	for i := range events {
 		e := &events[i]
 		run.changed[sqlplan.FoldName(e.table)] = true
+		if e.table == step.Writes && e.new != nil {
+			run.written[rowName{table: e.table, number: e.newNumber}] = true
+		}
 		if e.table == step.Writes && e.old != nil {
 			run.written[rowName{table: e.table, number: e.oldNumber}] = true
 		}

@@ -20,6 +20,8 @@ type Step struct {
 	Writes string
 	// Unchanged is set for a query whose first column is a rowid of this table. Rows that earlier steps have written are left out.
 	Unchanged string
+	// Upserts: it fails if it updates a row that an earlier step has written.
+	Upserts bool
 	// Answers: its rows and its number of changes are part of the statement's result.
 	Answers bool
 	// RowByRow: it is executed for each row of the step before. A row whose new key is taken is tried again after the others.
@@ -277,7 +279,7 @@ func (w *stepWriter) statement(s statement) {
 			rows, values := w.read(Step{}, x.with, x.source, len(x.columns))
 			insert.source = selection(values, rows, nil)
 		}
-		w.write(Step{}, x.with, x.target, &insert)
+		w.write(Step{Upserts: x.conflict != nil && x.target.item.hasRowids()}, x.with, x.target, &insert)
 	case *updateStatement:
 		update := *x
 		update.with = nil

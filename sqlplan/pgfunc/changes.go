@@ -82,10 +82,15 @@ func watchChanges(ctx Context, args []value.Value) (value.Value, error) {
 func changedOnce(ctx Context, args []value.Value) (value.Value, error) {
 	c, err := changesOf(ctx)
 	if err == nil && c.touched[args[0].Int()] {
-		err = errcode.Newf(errcode.CardinalityViolation, "ON CONFLICT DO UPDATE command cannot affect row a second time").
-			WithHint("Ensure that no rows proposed for insertion within the same command have duplicate constrained values.")
+		err = UpsertedTwice()
 	}
 	return value.Bool(true), err
+}
+
+// UpsertedTwice returns the error of an upsert that meets a row which its statement has written.
+func UpsertedTwice() error {
+	return errcode.Newf(errcode.CardinalityViolation, "ON CONFLICT DO UPDATE command cannot affect row a second time").
+		WithHint("Ensure that no rows proposed for insertion within the same command have duplicate constrained values.")
 }
 
 func rowReplaced(ctx Context, _ []value.Value) (value.Value, error) {
