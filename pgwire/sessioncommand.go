@@ -72,7 +72,9 @@ func (s *session) sessionCommand(p *portal, several bool) error {
 	var err error
 	switch plan.Kind {
 	case sqlplan.Set:
-		err = s.setAll(plan, several || s.block != nil)
+		if err = s.beforeSet(); err == nil {
+			err = s.setAll(plan, several || s.block != nil)
+		}
 	case sqlplan.Transaction:
 		tag, err = s.transactionCommand(plan)
 	case sqlplan.Write: // one that is skipped

@@ -390,7 +390,7 @@ var comparisons = []string{"=", "<>", "<", ">", "<=", ">="}
 
 // withoutDateCast drops the cast of a date that is compared with a timestamp, which PostgreSQL does without a cast.
 func withoutDateCast(e expr) expr {
-	if c, ok := e.(*call); ok && len(c.args) == 2 && c.name == pgfunc.CastName(pgtype.Timestamp, true) {
+	if c, ok := e.(*call); ok && len(c.args) == 2 && pgfunc.Released(c.name) == pgfunc.CastName(pgtype.Timestamp, true) {
 		if from, ok := c.args[1].(*constant); ok && from.val.Kind() == value.Integer && uint32(from.val.Int()) == pgtype.Date {
 			return c.args[0]
 		}

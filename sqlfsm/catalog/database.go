@@ -68,17 +68,23 @@ type filler struct {
 	types      map[uint32]layout
 	classes    map[operatorClass]int64
 	collations map[string]int64
-	equals     map[uint32]int64      // the operator = of a type
-	defaults   int64                 // the number of rows in pg_attrdef
-	others     int64                 // the number of ids of constraints that are not made of their table's
-	described  map[Comment]described // what can have a comment
-	err        error                 // the first one
+	equals     map[uint32]int64 // the operator = of a type
+	defaults   int64            // the number of rows in pg_attrdef
+	others     int64            // the number of ids of constraints that are not made of their table's
+	described  []describable
+	err        error // the first one
 }
 
 // described is the key of a row in pg_description.
 type described struct {
 	class, oid int64
 	sub        int
+}
+
+// describable is what can have a comment, with a Comment without its text.
+type describable struct {
+	name Comment
+	row  described
 }
 
 func (f *filler) fill(objects []Object, comments func() ([]Comment, error)) error {
@@ -125,12 +131,17 @@ func (f *filler) fillTables(objects []Object) error {
 // comments inserts the comments.
 func (f *filler) comments(list []Comment) {
 	public := f.schema.Namespaces.Named(f.database, "public")
+	texts := make(map[Comment]string, len(list))
 	for _, c := range list {
-		switch of, ok := f.described[Comment{Relation: sqlplan.FoldName(c.Relation), Type: c.Type, Name: c.Name}]; {
-		case c.Type == "database" && f.schema.Namespaces.Keyed(c.Name) != nil:
-			f.insert("pg_shdescription", "objoid, classoid, description", value.Int(int64(f.schema.Namespaces.Keyed(c.Name).OID)), value.Int(pgDatabaseOID), value.String(c.Text))
-		case ok:
-			f.comment(of, c.Text)
+		texts[Comment{Relation: sqlplan.FoldName(c.Relation), Type: c.Type, Name: c.Name}] = c.Text
+		if d := f.schema.Namespaces.Keyed(c.Name); c.Type == "database" && d != nil {
+			f.insert("pg_shdescription", "objoid, classoid, description", value.Int(int64(d.OID)), value.Int(pgDatabaseOID), value.String(c.Text))
+		}
+	}
+	for _, d := range f.described {
+		if text, ok := texts[d.name]; ok {
+			f.comment(d.row, text)
+			delete(texts, d.name)
 		}
 	}
 	if public != nil && !slices.ContainsFunc(list, func(c Comment) bool { return c.Type == "schema" && c.Name == public.Key }) {
@@ -144,14 +155,19 @@ func (f *filler) comment(of described, text string) {
 
 // insert adds a row to a table. Columns that are not listed have the value that PostgreSQL has where there is nothing to say.
 func (f *filler) insert(table, columns string, values ...value.Value) {
+	f.run(table+" "+columns, values, func() string {
+		return fmt.Sprintf("INSERT INTO %s (%s) VALUES (?%s)", table, columns, strings.Repeat(", ?", len(values)-1))
+	})
+}
+
+// run executes a statement that is prepared once for each key.
+func (f *filler) run(key string, values []value.Value, sql func() string) {
 	if f.err != nil {
 		return
 	}
-	key := table + " " + columns
 	s := f.statements[key]
 	if s == nil {
-		marks := strings.TrimSuffix(strings.Repeat("?,", len(values)), ",")
-		if s, _, f.err = f.db.Prepare(fmt.Sprintf("INSERT INTO %s (%s) VALUES (%s)", table, columns, marks), true); f.err != nil {
+		if s, _, f.err = f.db.Prepare(sql(), true); f.err != nil {
 			return
 		}
 		f.statements[key] = s

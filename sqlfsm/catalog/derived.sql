@@ -18,12 +18,6 @@ SELECT c.reltype + (t.typelem <> 0), iif(t.typelem, substr('_' || c.relname, 1, 
 FROM pg_class c CROSS JOIN pg_type t
 WHERE c.oid >= 16384 AND c.relkind IN ('r', 'v', 'm') AND t.oid IN (83, 273); -- those of pg_class
 
--- System columns.
-WITH system (number, name, type) AS (VALUES (-6, 'tableoid', 26), (-5, 'cmax', 29), (-4, 'xmax', 28), (-3, 'cmin', 29), (-2, 'xmin', 28), (-1, 'ctid', 27))
-INSERT INTO pg_attribute (attrelid, attname, atttypid, attlen, attnum, attcacheoff, atttypmod, attbyval, attalign, attstorage, attnotnull, attislocal)
-SELECT c.oid, s.name, s.type, iif(s.type = 27, 6, 4), s.number, -1, -1, s.type <> 27, iif(s.type = 27, 's', 'i'), 'p', 1, 1
-FROM pg_class c CROSS JOIN system s WHERE c.relkind IN ('r', 'm');
-
 INSERT OR IGNORE INTO pg_depend (classid, objid, objsubid, refclassid, refobjid, refobjsubid, deptype)
 -- Relations and types depend on their schemas, row types on their relations, and arrays on their elements.
 SELECT 1259, oid, 0, 2615, relnamespace, 0, 'n' FROM pg_class WHERE oid >= 16384 AND relkind NOT IN ('i', 'c')
@@ -37,7 +31,8 @@ UNION ALL SELECT 1259, oid, 0, 1247, reltype, 0, 'i' FROM pg_class WHERE oid >= 
 UNION ALL SELECT 1247, reltype, 0, 2615, relnamespace, 0, 'n' FROM pg_class WHERE oid >= 16384 AND relkind = 'c'
 -- Columns depend on their types, and defaults on their columns.
 UNION ALL SELECT 1259, attrelid, attnum, 1247, atttypid, 0, 'n' FROM pg_attribute
-  WHERE atttypid >= 16384 AND attrelid NOT IN (SELECT indexrelid FROM pg_index)
+  WHERE EXISTS (SELECT 1 FROM pg_type WHERE oid >= 16384 AND typtype IN ('e', 'd') UNION ALL SELECT 1 FROM pg_class WHERE relkind = 'c')
+    AND atttypid >= 16384 AND attrelid NOT IN (SELECT indexrelid FROM pg_index)
 UNION ALL SELECT 2604, oid, 0, 1259, adrelid, adnum, 'a' FROM pg_attrdef
 -- Constraints depend on their columns, and foreign keys on what they refer to.
 UNION ALL SELECT 2606, k.oid, 0, 1259, conrelid, c.value, 'a' FROM pg_constraint k, json_each(conkey) c

@@ -43,6 +43,8 @@ func (f *filler) systemRelations() {
 		}
 		if r.View {
 			kind, am = "v", 0
+		} else {
+			f.systemColumns(r.OID)
 		}
 		n := 0
 		for _, c := range r.Columns {
@@ -59,6 +61,15 @@ func (f *filler) systemRelations() {
 		f.err = f.db.Exec(fmt.Sprintf("UPDATE pg_attribute SET attcollation = %d WHERE attcollation <> 0 AND attrelid IN (SELECT oid FROM pg_class WHERE relkind = 'r' OR relnamespace = %d)",
 			cCollation, informationSchemaOID))
 	}
+}
+
+// systemColumns inserts the columns that every table has in PostgreSQL.
+func (f *filler) systemColumns(table uint32) {
+	f.run("system columns", []value.Value{value.Int(int64(table))}, func() string {
+		return `INSERT INTO pg_attribute (attnum, attname, atttypid, attlen, attalign, attbyval, attrelid, attcacheoff, atttypmod, attstorage, attnotnull, attislocal)
+  SELECT *, column4 = 4, ?1, -1, -1, 'p', 1, 1 FROM (VALUES (-6, 'tableoid', 26, 4, 'i'), (-5, 'cmax', 29, 4, 'i'), (-4, 'xmax', 28, 4, 'i'),
+    (-3, 'cmin', 29, 4, 'i'), (-2, 'xmin', 28, 4, 'i'), (-1, 'ctid', 27, 6, 's'))`
+	})
 }
 
 // attribute inserts a column.

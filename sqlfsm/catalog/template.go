@@ -33,7 +33,7 @@ var template = sync.OnceValues(func() (*Database, error) {
 
 // createTables begins a transaction, and creates the stored tables.
 func (f *filler) createTables() {
-	f.exec("PRAGMA journal_mode=OFF; PRAGMA synchronous=OFF; PRAGMA temp_store=MEMORY; PRAGMA cache_spill=OFF; BEGIN")
+	f.exec("PRAGMA page_size=16384; PRAGMA journal_mode=OFF; PRAGMA synchronous=OFF; PRAGMA temp_store=MEMORY; PRAGMA cache_spill=OFF; BEGIN")
 	for _, r := range pgcatalog.Relations() {
 		if r.Stored {
 			f.exec(r.SQL())

@@ -107,6 +107,9 @@ func (f *filler) relation(r *sqlplan.Relation, o *Object, def sqlplan.Definition
 			value.Int(rule), value.String("_RETURN"), value.Int(int64(r.OID)), value.String("1"), value.String("O"), value.Bool(true), texts(t.def.Query))
 	}
 	f.describe(pgClassOID, int64(t.OID), 0, t.Name, "relation", "")
+	if kind != "v" {
+		f.systemColumns(r.OID)
+	}
 	columns := f.columns(t)
 	checks, indexed, references := 0, len(indexes) > 0, false
 	names := sqlplan.ConstraintNames(t.Name, t.def.Constraints)
@@ -248,10 +251,7 @@ func free(want string, used map[string]bool) string {
 
 // describe notes that an object, or the column sub of a relation, can have a comment.
 func (f *filler) describe(class, oid int64, sub int, relation, typ, name string) {
-	if f.described == nil {
-		f.described = make(map[Comment]described)
-	}
-	f.described[Comment{Relation: sqlplan.FoldName(relation), Type: typ, Name: name}] = described{class, oid, sub}
+	f.described = append(f.described, describable{Comment{Relation: sqlplan.FoldName(relation), Type: typ, Name: name}, described{class, oid, sub}})
 }
 
 const constraintColumns = "oid, conname, connamespace, contype, condeferrable, condeferred, convalidated, conrelid, conindid, confrelid, " +
