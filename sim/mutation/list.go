@@ -248,11 +248,12 @@ var List = []Mutation{
 		New:  "",
 	},
 	{
-		Name: "two-are-a-majority",
-		Rule: "a follower's read needs a round unless that follower and the leader are a majority",
-		File: "raft/readindex.go",
-		Old:  " && r.isMajorityWith(m.From)",
-		New:  "",
+		Name:     "two-are-a-majority",
+		Rule:     "a follower's read needs a round unless that follower and the leader are a majority",
+		File:     "raft/readindex.go",
+		Old:      " && r.isMajorityWith(m.From)",
+		Restless: true,
+		New:      "",
 	},
 	{
 		Name: "follower-read-before-own-commit",
