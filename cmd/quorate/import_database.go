@@ -52,7 +52,7 @@ func openDatabase(ctx context.Context, f *importFile, path string) (*importSourc
 	if err != nil {
 		return nil, fileError(f.name, err)
 	}
-	db.SetCollations(func(name string) sqlite.Collation { return pgfunc.Collation(name) })
+	db.SetCollations(collation)
 	leftOut, err := sqldump.LeftOut(db)
 	if err == nil && len(leftOut) > 0 {
 		err = importFailed(f.name, &sqlfsm.UnfitError{Findings: leftOut})
@@ -105,3 +105,5 @@ func databaseState(name, path string) (os.FileInfo, error) {
 	}
 	return info, nil
 }
+
+func collation(name string) sqlite.Collation { return pgfunc.Collation(name) }

@@ -125,7 +125,7 @@ func (f *importFile) prepareSQLite(ctx context.Context, at *admin.ImportProgress
 	if err != nil {
 		return nil, err
 	}
-	script, err := sqlscript.Run(ctx, path, f.text, f.text.CRLF)
+	script, err := sqlscript.Run(ctx, path, f.text, f.text.CRLF, collation)
 	var missing *sqlscript.MissingError
 	switch {
 	case errors.As(err, &missing) && at.HasTable(missing.Table):

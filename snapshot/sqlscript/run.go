@@ -32,11 +32,15 @@ func (e *MissingError) Unwrap() error { return e.line }
 const stepsPerCheck = 100_000
 
 // Run runs a script in a new database. It skips queries, and refuses statements that affect anything outside of that
-// database. With crlf, the script's lines end in \r\n, which sqlite3 reads as \n, also in strings.
-func Run(ctx context.Context, path string, in io.Reader, crlf bool) (*Script, error) {
+// database. With crlf, the script's lines end in \r\n, which sqlite3 reads as \n, also in strings. collations, if not
+// nil, finds those that the sqlite3 shell adds to SQLite.
+func Run(ctx context.Context, path string, in io.Reader, crlf bool, collations func(string) sqlite.Collation) (*Script, error) {
 	db, err := sqlite.Open(path, sqlite.Create)
 	if err != nil {
 		return nil, err
+	}
+	if collations != nil {
+		db.SetCollations(collations)
 	}
 	r := runner{db: db, crlf: crlf}
 	err = db.Exec("PRAGMA journal_mode=MEMORY; PRAGMA synchronous=OFF; PRAGMA cache_size=-65536;")

@@ -25,7 +25,7 @@ func TestRun(t *testing.T) {
 		if crlf {
 			text = strings.ReplaceAll(text, "\n", "\r\n")
 		}
-		script, err := Run(t.Context(), path, strings.NewReader(text), crlf)
+		script, err := Run(t.Context(), path, strings.NewReader(text), crlf, nil)
 		var missing *MissingError
 		var line *sqldump.LineError
 		switch {
@@ -80,7 +80,7 @@ func TestRunStops(t *testing.T) {
 		defer cancel() // the statement begins next
 		return copy(b, endless), nil
 	})
-	if _, err := Run(ctx, filepath.Join(t.TempDir(), "db"), read, false); !errors.Is(err, context.Canceled) {
+	if _, err := Run(ctx, filepath.Join(t.TempDir(), "db"), read, false, nil); !errors.Is(err, context.Canceled) {
 		t.Errorf("error %v", err)
 	}
 }
