@@ -411,6 +411,9 @@ func (p *importPlanner) planSession(from sourceLine) error {
 	case plan.Tag == "ANALYZE", plan.Tag == "VACUUM":
 		p.analyze = p.analyze || strings.HasPrefix(plan.SQL, "ANALYZE")
 		return nil
+	case plan.Interpreted != nil:
+		return &sqldump.LineError{Line: from.line, Problem: "an import cannot execute functions or fire their triggers: " + sqldump.Abbreviate(from.text),
+			Hint: "Run the file with psql -f."}
 	case plan.Kind != sqlplan.Write:
 		return nil
 	case len(plan.Params) > 0:

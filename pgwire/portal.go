@@ -322,6 +322,8 @@ func (s *session) sessionValue(v sqlplan.SessionValue, env *environment) value.V
 		return value.String(env.timeZone)
 	case sqlplan.ApplicationName:
 		return value.String(env.applicationName)
+	case sqlplan.TriggerDepth:
+		return value.Int(int64(s.interpreter.TriggerDepth()))
 	case sqlplan.BackendPID, sqlplan.Notifier:
 		return value.Int(int64(s.pid))
 	case sqlplan.InRecovery:

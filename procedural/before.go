@@ -2,6 +2,7 @@ package procedural
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/internal/errcode"
 	"github.com/quorate/quorate/internal/value"
@@ -18,9 +19,8 @@ type beforeRows struct {
 	skipped  bool // they have skipped an UPDATE
 	// ahead is set while triggers run if SQLite has not changed the earlier rows yet, as PostgreSQL would have.
 	ahead bool
-	// updating is the row for whose UPDATE triggers run. overwritten: they have changed a row that the statement is about to change.
-	updating    *pgfunc.ChangedRow
-	overwritten bool
+	// overwritten are the rows of the table that the triggers have updated or deleted, by rowid.
+	overwritten map[int64]bool
 }
 
 // Before implements pgfunc.Interpreter.
@@ -33,23 +33,16 @@ func (in *Interpreter) Before(row pgfunc.ChangedRow, changed int) ([]value.Value
 	}
 	b, c := &st.before, st.changeOf(rel, row)
 	result, again := b.returned[row.RowID]
-	if !again || row.Old == nil {
-		// An upsert has passed this row once before, as an INSERT.
-		b.table, b.ahead = rel.Name, changed == 0 && b.passed > 0 && (row.Old == nil || b.returned != nil)
-		if c.Event == "UPDATE" {
-			b.updating = &row
-		}
+	switch {
+	case st.Instead:
 		result, err = in.fireBefore(c, row)
-		b.ahead, b.updating = false, nil
+	case !again || row.Old == nil:
+		result, err = in.fireWatched(b, c, row, changed)
 	}
 	if err != nil {
 		return nil, err
 	}
-	if b.overwritten {
-		return nil, errcode.Newf(errcode.TriggeredDataChangeViolation, "tuple to be updated was already modified by an operation triggered by the current command").
-			WithHint("Assign to NEW, or use an AFTER trigger.")
-	}
-	if row.Old != nil {
+	if row.Old != nil && !st.Instead {
 		if b.returned == nil {
 			b.returned = make(map[int64][]value.Value)
 		}
@@ -57,10 +50,23 @@ func (in *Interpreter) Before(row pgfunc.ChangedRow, changed int) ([]value.Value
 	}
 	if result != nil {
 		b.passed++
-	} else if c.Event == "UPDATE" { // SQLite cannot leave the row out any more
+	} else if c.Event == "UPDATE" && !st.Instead { // SQLite cannot leave the row out any more
 		b.skipped, result = true, row.Old
 	}
 	return result, nil
+}
+
+// fireWatched is fireBefore for a row that SQLite is about to change. It refuses what the triggers cannot do meanwhile.
+func (in *Interpreter) fireWatched(b *beforeRows, c sqlplan.Change, row pgfunc.ChangedRow, changed int) ([]value.Value, error) {
+	upsert := row.Old != nil && b.returned == nil // it has passed this row before, as an INSERT
+	b.table, b.ahead = c.Table, changed == 0 && b.passed > 0 && !upsert
+	result, err := in.fireBefore(c, row)
+	b.ahead = false
+	if err == nil && row.Old != nil && b.overwritten[row.RowID] && (result != nil || c.Event == "UPDATE") {
+		err = errcode.Newf(errcode.TriggeredDataChangeViolation, "tuple to be %sd was already modified by an operation triggered by the current command", strings.ToLower(c.Event)).
+			WithHint("Assign to NEW, or use an AFTER trigger.")
+	}
+	return result, err
 }
 
 // fireBefore fires the BEFORE triggers of a row. It returns the row to go on with, or nil.
@@ -106,7 +112,12 @@ func (in *Interpreter) fireLate(c sqlplan.Change, rel *sqlplan.Relation, row *pg
 // changedByTrigger takes the changes of a nested statement.
 func (b *beforeRows) changedByTrigger(changes []pgfunc.ChangedRow) {
 	for _, row := range changes {
-		b.overwritten = b.overwritten || b.updating != nil && row.Table == b.table && row.RowID == b.updating.RowID
+		if row.Table == b.table && row.Old != nil {
+			if b.overwritten == nil {
+				b.overwritten = make(map[int64]bool)
+			}
+			b.overwritten[row.RowID] = true
+		}
 	}
 }
 

@@ -146,7 +146,7 @@ func (f *frame) stepper(s *plpgsql.Loop) (stepper, error) {
 	case *plpgsql.Range:
 		return f.overNumbers(s.Targets[0].Names[0], over)
 	case *plpgsql.Elements:
-		return f.overElements(s.Targets, over.Array)
+		return f.overElements(s.Targets, over)
 	case *plpgsql.Query:
 		r, err := f.selectRows(over)
 		if err != nil {
@@ -205,8 +205,8 @@ func (f *frame) overRows(targets []plpgsql.Target, r *rows) (stepper, error) {
 	return each(slices.Collect(r.all), assign), assign(r.first()) // without rows the targets become NULL
 }
 
-func (f *frame) overElements(targets []plpgsql.Target, expression string) (stepper, error) {
-	d, err := f.evaluate(expression)
+func (f *frame) overElements(targets []plpgsql.Target, over *plpgsql.Elements) (stepper, error) {
+	d, err := f.evaluate(over.Array)
 	element := pgtype.ElementOf(d.typ.OID)
 	switch {
 	case err != nil:
@@ -217,6 +217,13 @@ func (f *frame) overElements(targets []plpgsql.Target, expression string) (stepp
 		return nil, errcode.Newf(errcode.DatatypeMismatch, "FOREACH expression must yield an array")
 	}
 	array, err := pgtype.ReadArray(element, d.val.Bytes())
+	if v, fields := f.find(targets[0].Names...); v != nil && len(fields) == 0 && (pgtype.ElementOf(v.typ.OID) != 0) != (over.Slice > 0) {
+		return nil, errcode.Newf(errcode.DatatypeMismatch, "the variable of FOREACH must be an array with SLICE, and none without")
+	}
+	if err == nil && over.Slice > 0 {
+		element = d.typ.OID
+		array.Elements, err = slicesOf(array, over.Slice)
+	}
 	return each(array.Elements, func(v value.Value) error {
 		d := datum{pgtype.Of(element), v}
 		if len(targets) == 1 {
@@ -225,4 +232,19 @@ func (f *frame) overElements(targets []plpgsql.Target, expression string) (stepp
 		row, err := f.rowOf(d)
 		return cmp.Or(err, f.assignRow(targets, row))
 	}), err
+}
+
+// slicesOf returns the parts of an array that have its last n dimensions.
+func slicesOf(a pgtype.Array, n int) (parts []value.Value, err error) {
+	if n > len(a.Dimensions) {
+		return nil, errcode.Newf(errcode.ArraySubscriptError, "slice dimension (%d) is out of the valid range 0..%d", n, len(a.Dimensions))
+	}
+	inner, size := a.Dimensions[len(a.Dimensions)-n:], 1
+	for _, d := range inner {
+		size *= d.Length
+	}
+	for elements := range slices.Chunk(a.Elements, size) {
+		parts = append(parts, pgtype.Array{Dimensions: inner, Elements: elements}.Stored())
+	}
+	return parts, nil
 }

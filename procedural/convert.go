@@ -39,6 +39,10 @@ func (f *frame) rowOf(d datum) (pgtype.Row, error) {
 
 // text returns a value as its type writes it.
 func (f *frame) text(d datum) (string, error) {
+	if pgtype.IsReg(d.typ.OID) {
+		name, err := f.cast(d, pgtype.Text)
+		return name.Text(), err
+	}
 	b, err := pgtype.AppendText(nil, d.typ, d.val, f.host.Encoding())
 	return string(b), err
 }
@@ -64,8 +68,8 @@ func (f *frame) convert(d datum, to pgtype.Field) (value.Value, error) {
 		return d.val, errcode.Newf(errcode.DatatypeMismatch, "cannot assign non-composite value to a record variable")
 	case from == t.OID && t.Mod < 0 && from != pgtype.Int4 && from != pgtype.Int2: // these are computed in 64 bits
 		return d.val, nil
-	case pgtype.IsReg(t.OID) && pgtype.IsString(from):
-		return f.objectNamed(d, t)
+	case pgtype.IsReg(t.OID) || pgtype.IsReg(from):
+		return f.cast(d, t.OID)
 	case pgtype.CastOf(from, t.OID) >= pgtype.AssignmentCast && !pgtype.IsUserDefined(from) && !pgtype.IsUserDefined(t.OID):
 		return pgtype.Cast(d.val, d.typ, t, f.host.Encoding(), false)
 	}
@@ -76,19 +80,16 @@ func (f *frame) convert(d datum, to pgtype.Field) (value.Value, error) {
 	return f.host.Schema().ParseText(t, []byte(text), f.host.Encoding())
 }
 
-// objectNamed converts a name to a type such as regclass.
-func (f *frame) objectNamed(name datum, t pgtype.Type) (value.Value, error) {
-	r, err := f.dynamicQuery("SELECT $1::text::"+pgtype.Format(t)+"::oid", []datum{name})
-	if err != nil {
-		return value.Value{}, err
-	}
-	return r.first().Values[0], nil
+// cast converts a value by a query. Domains need that for their constraints, and types such as regclass for the catalogues.
+func (f *frame) cast(d datum, to uint32) (value.Value, error) {
+	d, err := oneValue(f.planAndRun(f.dynamic("SELECT $1", []datum{d}, to)))
+	return d.val, err
 }
 
 // checkDomain returns an error if a value violates a domain. 0 is no domain.
 func (f *frame) checkDomain(d datum, domain uint32) (err error) {
 	if domain != 0 {
-		_, err = f.dynamicQuery("SELECT $1::"+f.host.Schema().TypeSQL(f.host.Options().Path, domain), []datum{d})
+		_, err = f.cast(d, domain)
 	}
 	return err
 }

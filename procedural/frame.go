@@ -99,7 +99,7 @@ func (f *frame) find(names ...string) (v *variable, fields []string) {
 
 // read returns the value of a name in an SQL statement (sqlplan.Variables.Find).
 func (f *frame) read(qualifier, name string) (d datum, found bool, err error) {
-	names := []string{qualifier, name}
+	names := append(strings.Split(qualifier, "."), name)
 	switch qualifier {
 	case sqlplan.TransitionTable:
 		d, found = f.tables[name]
@@ -109,7 +109,7 @@ func (f *frame) read(qualifier, name string) (d datum, found bool, err error) {
 	}
 	v, fields := f.find(names...)
 	switch {
-	case v == nil:
+	case v == nil || len(fields) > 1:
 		return d, false, nil
 	case len(fields) == 0:
 		return v.datum, true, nil

@@ -25,7 +25,15 @@ type rows struct {
 func (r *rows) all(yield func(pgtype.Row) bool) {
 	cursor := r.Rows.Cursor()
 	for range r.Rows.Len() {
-		if !yield(pgtype.Row{Fields: r.fields, Values: slices.Clone(cursor.Next()[:len(r.fields)])}) {
+		row := pgtype.Row{Fields: r.fields, Values: slices.Clone(cursor.Next()[:len(r.fields)])}
+		for i, v := range row.Values {
+			if pgtype.IsReg(r.fields[i].Type.OID) && v.Kind() == value.Text { // a result has the name after the number
+				number, _, _ := strings.Cut(v.Text(), " ")
+				oid, _ := strconv.ParseInt(number, 10, 64)
+				row.Values[i] = value.Int(oid)
+			}
+		}
+		if !yield(row) {
 			return
 		}
 	}
@@ -131,25 +139,30 @@ func (f *frame) dynamicQuery(text string, args []datum) (*rows, error) {
 	statements, err := sqlplan.Split(text)
 	last := &rows{plan: &sqlplan.Plan{}}
 	for i := 0; i < len(statements) && err == nil; i++ {
-		last, err = f.planAndRun(func() (plan *sqlplan.Plan, params []value.Value, err error) {
-			o := f.host.Options()
-			o.Variables = &sqlplan.Variables{Find: func(qualifier, name string) (*pgtype.Field, error) {
-				if d, found := f.argument(args, qualifier, name); found {
-					return new(shapeOf(d)), nil
-				}
-				return nil, nil
-			}}
-			if plan, err = f.host.Schema().Plan(statements[i].Text, o); err != nil {
-				return nil, nil, err
-			}
-			for _, v := range plan.Variables {
-				d, _ := f.argument(args, v.Qualifier, v.Name)
-				params = append(params, d.val)
-			}
-			return plan, params, nil
-		})
+		last, err = f.planAndRun(f.dynamic(statements[i].Text, args, 0))
 	}
 	return last, err
+}
+
+// dynamic returns the planner of a statement that sees no variables. cast is sqlplan.Variables.Cast.
+func (f *frame) dynamic(text string, args []datum, cast uint32) planner {
+	return func() (plan *sqlplan.Plan, params []value.Value, err error) {
+		o := f.host.Options()
+		o.Variables = &sqlplan.Variables{Cast: pgtype.Of(cast), Find: func(qualifier, name string) (*pgtype.Field, error) {
+			if d, found := f.argument(args, qualifier, name); found {
+				return new(shapeOf(d)), nil
+			}
+			return nil, nil
+		}}
+		if plan, err = f.host.Schema().Plan(text, o); err != nil {
+			return nil, nil, err
+		}
+		for _, v := range plan.Variables {
+			d, _ := f.argument(args, v.Qualifier, v.Name)
+			params = append(params, d.val)
+		}
+		return plan, params, nil
+	}
 }
 
 // argument is read for EXECUTE, which has $1 … and the transition tables.

@@ -54,6 +54,9 @@ func (in *Interpreter) Execute(b sqlplan.Bound) (result value.Result, err error)
 	if err == nil && len(st.changes)+len(st.Changes) > 0 {
 		err = in.fireAfter(st)
 	}
+	if st.Instead {
+		result.Affected = int64(st.before.passed)
+	}
 	if b.Plan.Columns == nil {
 		result.Rows = value.Rows{}
 	}

@@ -112,6 +112,13 @@ func (r *resolver) checkParameters(f *Routine) {
 	if (f.Result.isPolymorphic() || slices.ContainsFunc(f.Parameters, polymorphic)) && !slices.ContainsFunc(f.Inputs(), polymorphic) {
 		r.invalidRoutine("cannot determine result data type").WithDetail("A polymorphic result needs a polymorphic argument.")
 	}
+	families := map[bool]bool{}
+	for _, t := range filter(f.types(), (*DeclaredType).isPolymorphic) {
+		families[strings.HasPrefix(t.Name, "anycompatible")] = true
+	}
+	if len(families) > 1 {
+		r.unsupported(0, "anycompatible together with anyelement or anyarray").At(0)
+	}
 	var before Parameter // the last input
 	for i, p := range f.Parameters {
 		t := r.schema.valueType(p.Type, 0)

@@ -25,10 +25,8 @@ func (p *parser) createRoutineTrigger(replace bool) statement {
 	t := &RoutineTrigger{Constraint: p.accept("constraint")}
 	p.expect("trigger")
 	t.Name = p.name()
-	if p.is("instead") {
-		p.unsupported(p.tok.pos, "an INSTEAD OF trigger that calls a function").WithHint("Write the trigger's statements between BEGIN and END.")
-	}
-	if t.Before = !t.Constraint && p.accept("before"); !t.Before {
+	t.Instead = !t.Constraint && p.accept2("instead", "of")
+	if t.Before = t.Instead || !t.Constraint && p.accept("before"); !t.Before {
 		p.expect("after")
 	}
 	for more := true; more; more = p.accept("or") {
@@ -129,9 +127,13 @@ func (r *resolver) checkTrigger(t *RoutineTrigger, item *rangeItem) {
 	rel := item.relation
 	on := func(event string) bool { return slices.Contains(t.Events, event) }
 	switch transition := t.OldTable != "" || t.NewTable != ""; {
-	case rel.Kind == View && (t.Row || on("TRUNCATE")):
+	case rel.Kind == View && (t.Row && !t.Instead || on("TRUNCATE") || transition):
 		r.fail(0, errcode.WrongObjectType, `"%s" is a view`, rel.Name).At(0)
-	case rel.Kind != Table || rel.WithoutRowid || item.rowidName() == "":
+	case rel.Kind != View && t.Instead:
+		r.fail(0, errcode.WrongObjectType, `"%s" is a table`, rel.Name).WithHint("Only views have INSTEAD OF triggers.").At(0)
+	case t.Instead && (!t.Row || t.When != "" || t.Columns != nil):
+		r.unsupported(0, "an INSTEAD OF trigger FOR EACH STATEMENT, with WHEN, or with a list of columns").At(0)
+	case rel.Kind == VirtualTable || rel.WithoutRowid && rel.Kind == Table || item.rowidName() == "":
 		r.unsupported(0, "a trigger that calls a function, on a relation without row ids,").At(0)
 	case t.Row && on("TRUNCATE"):
 		r.unsupported(0, "a TRUNCATE trigger FOR EACH ROW").At(0)

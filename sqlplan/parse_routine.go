@@ -6,6 +6,7 @@ import (
 
 	"github.com/quorate/quorate/internal/errcode"
 	"github.com/quorate/quorate/sqlplan/pgtype"
+	"github.com/quorate/quorate/sqlplan/plpgsql"
 )
 
 // routineStatement is a statement about routines or their triggers.
@@ -168,6 +169,9 @@ func (r *resolver) writtenType(w writtenType) pgtype.Type {
 	if oid := pseudoTypes[strings.ToLower(w.text)]; oid != 0 {
 		return pgtype.Of(oid)
 	}
+	if name := FoldName(w.text); name == plpgsql.CursorType || strings.HasPrefix(name, "any") && strings.HasSuffix(name, "range") {
+		r.unsupported(w.pos, "a parameter or result of type %s", name).WithHint("Name a definite type, or return a set.")
+	}
 	var names []string
 	var row bool
 	t := parsePart(r, w.text, func(p *parser) (t pgtype.Type) {
@@ -193,7 +197,7 @@ func (r *resolver) writtenType(w writtenType) pgtype.Type {
 		return pgtype.Of(rel.RowType())
 	default:
 		if i := r.targetColumn(relationItem(rel, ""), nameAt{w.pos, names[last]}); i >= 0 {
-			return rel.Columns[i].Type
+			return rel.Columns[i].Declared()
 		}
 	}
 	return t

@@ -497,7 +497,7 @@ func (p *parser) isJoinWord() bool {
 // fromFunction reads f(…) [AS] alias. It returns nil if there is no function call here.
 func (p *parser) fromFunction() fromItem {
 	pos := p.tok.pos
-	prefixed := p.is("pg_catalog") && p.peek().isOp(".")
+	prefixed, schema := p.peek().isOp("."), ""
 	if !prefixed && !p.peek().isOp("(") {
 		return nil
 	}
@@ -507,7 +507,7 @@ func (p *parser) fromFunction() fromItem {
 		if t, err := l.next(); err != nil || !t.isOp("(") {
 			return nil
 		}
-		p.advance()
+		schema = p.label()
 		p.advance()
 	}
 	name := p.label()
@@ -515,6 +515,7 @@ func (p *parser) fromFunction() fromItem {
 	if !ok {
 		return nil
 	}
+	c.schema = schema
 	f := &functionRef{pos: pos, call: c, ordinality: p.accept2("with", "ordinality")}
 	p.functionAlias(f)
 	return f

@@ -113,7 +113,7 @@ type Plan struct {
 	Warnings []string // sent as notices
 	// Interpreted is set if the statement needs package procedural.
 	Interpreted *Interpreted
-	// For a statement of a routine, Variables are its parameters, and Reads the relations in its FROM clauses.
+	// For a statement of a routine, Variables are its parameters, and Reads the relations whose rows it finds.
 	Variables []Variable
 	Reads     []*Relation
 
@@ -151,6 +151,7 @@ const (
 	Channels
 	// Notifier is the process id of the session, for notifications.
 	Notifier
+	TriggerDepth // what pg_trigger_depth() returns
 	// SequenceNumbers are what the session has got from sequences, as pgfunc.SessionNumbers in JSON.
 	SequenceNumbers
 )

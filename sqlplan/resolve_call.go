@@ -133,6 +133,8 @@ func (r *resolver) plannerFunction(x *call, sc *scope) (expr, bool) {
 	}
 	if len(x.args) == 0 && !x.star {
 		switch x.name {
+		case "pg_trigger_depth":
+			return r.session(x.pos, TriggerDepth), true
 		case "quorate_start_time":
 			return r.session(x.pos, StartTime), true
 		case "quorate_transaction_id":

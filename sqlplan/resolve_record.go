@@ -158,6 +158,9 @@ func (r *resolver) starValue(x *star, sc *scope) expr {
 		if e := r.wholeRow(x.pos, x.table, sc); e != nil {
 			return e
 		}
+		if v := r.variable(x.pos, "", x.table); v != nil {
+			return v
+		}
 		r.fail(x.pos, errcode.UndefinedTable, "missing FROM-clause entry for table \"%s\"", x.table)
 	}
 	return x

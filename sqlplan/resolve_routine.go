@@ -19,6 +19,8 @@ type Interpreted struct {
 	// Repeatable is set for a query that calls a volatile routine, and whose calls depend on nothing but the results of earlier ones.
 	Repeatable bool
 	Changes    []Change
+	// Instead is set if INSTEAD OF triggers make the changes. The statement counts the rows that they return.
+	Instead bool
 	// Outputs are the arguments of a CALL for OUT parameters, as names; nil for other expressions.
 	Outputs [][]string
 }
@@ -28,6 +30,8 @@ type routineUse struct {
 	interpretation             *Interpreted       // Plan.Interpreted
 	variables                  []Variable         // Plan.Variables
 	procedure                  *call              // of CALL
+	searched                   []*Relation        // the targets of UPDATE and DELETE
+	instead                    *tableRef          // the target in planInstead
 	callsRoutine               bool               // the statement calls one by name
 	random                     bool               // it calls a built-in function that returns something else each time
 	inlining                   map[[2]string]expr // the arguments of the function that is being inlined, by qualifier and name
@@ -51,7 +55,7 @@ func (r *resolver) finishRoutines(plan *Plan) {
 		plan.Interpreted, plan.OneRow = x, plan.OneRow && !x.Calls
 	}
 	if r.options.Variables != nil {
-		plan.Variables, plan.Reads = r.variables, r.reads
+		plan.Variables, plan.Reads = r.variables, slices.Concat(r.reads, r.searched)
 		if plan.options != nil {
 			plan.options.Variables = frozen(r.variables, r.options.Variables.Conflict)
 		}
@@ -186,7 +190,7 @@ func (r *resolver) routineArguments(x *call, m *routineMatch) (args []expr) {
 		case i < 0:
 			args = append(args, r.coerceDeclared(r.parameterDefault(p), t, assigned))
 		case p.Mode == "variadic" && !x.variadic:
-			args = append(args, r.arrayValue(&arrayList{node: node{pos: x.pos}, items: x.args[i:]}, r.schema.valueType(p.Type, m.element), nil))
+			args = append(args, r.arrayValue(&arrayList{node: node{pos: x.pos}, items: x.args[i:]}, elementOf(r.schema.valueType(p.Type, m.element)), nil))
 		case t.OID == pgtype.Record:
 			args = append(args, x.args[i])
 		default:
@@ -240,7 +244,7 @@ func (r *resolver) routineParts(x *call, sc *scope) (parts []setPart, ok bool) {
 	results := r.emitRoutine("q_call_set", x, m)
 	// SQLite computes a subquery once, unless it uses other tables.
 	once := &query{core: &selectCore{items: []selectItem{{x: results}}}, cols: []outColumn{{emit: "results"}}}
-	part := setPart{typ: results.typ, array: &subquery{sub: once, single: true}, column: -1}
+	part := setPart{typ: results.typ, array: &subquery{node: node{x.pos, pgtype.Type{OID: pgtype.ArrayOf(results.typ.OID), Mod: results.typ.Mod}}, sub: once, single: true}, column: -1}
 	if outputs := m.Outputs(); len(outputs) == 1 && !pgtype.IsRow(part.typ.OID) {
 		part.name, part.out = outputs[0].Name, outputs[0].Name != ""
 	}

@@ -35,6 +35,9 @@ func (r *resolver) noteChange(rel *Relation, event string, columns []string) []*
 	if r.schema.Routines.TriggersOn(rel.Name) != nil {
 		r.interpreted().Changes = append(r.interpreted().Changes, Change{rel.Name, event, columns})
 	}
+	if event != "INSERT" {
+		r.searched = append(r.searched, rel)
+	}
 	triggers := r.beforeTriggers(rel, event, columns)
 	if len(triggers) > 0 || event == "INSERT" && strings.Contains(rel.sql, "q_call") {
 		r.interpreted().Calls = true
@@ -105,18 +108,36 @@ func (r *resolver) insertTriggers(s *insertStatement, item *rangeItem, columns [
 			values[i] = r.defaultOf(s.target.pos, item, i)
 		}
 	}
-	fire.items = []selectItem{{x: fireBefore(item, &constant{}, nil, values)}}
+	s.source, columns = r.returnedRows(item, fire, nil, values)
+	return columns
+}
+
+// returnedRows returns the query of the rows that triggers return for those of a SELECT, with the columns that can be written.
+func (r *resolver) returnedRows(item *rangeItem, fire *selectCore, old, new []expr) (rows *query, columns []int) {
+	fire.items = []selectItem{{x: fireBefore(item, &constant{}, old, new)}}
 	// With OFFSET, SQLite does not copy the call to each place that uses its result.
-	write, row := subqueryOf(&query{core: fire, limit: integer(0, -1), offset: integer(0, 0)}, 1, false)
-	write.where = &isTest{x: row[0], not: true, what: "NULL"}
-	s.source, columns = &query{core: write}, nil
-	for i := range rel.Columns {
-		if !rel.Columns[i].Generated {
+	core, row := subqueryOf(&query{core: fire, limit: integer(0, -1), offset: integer(0, 0)}, 1, false)
+	rows, core.where = &query{core: core}, &isTest{x: row[0], not: true, what: "NULL"}
+	for i := range item.relation.Columns {
+		if !item.relation.Columns[i].Generated {
 			columns = append(columns, i)
-			write.items = append(write.items, selectItem{x: r.triggerValue(rel, i, "q_unpack", row[0], integer(0, int64(i)))})
+			rows.addColumn(r.triggerValue(item.relation, i, "q_unpack", row[0], integer(0, int64(i))))
 		}
 	}
-	return columns
+	return rows, columns
+}
+
+// newValues returns the values of all columns after resolved assignments.
+func (r *resolver) newValues(list []assignment, item *rangeItem) []expr {
+	values := item.columnValues()
+	for _, a := range list {
+		if a.sub != nil {
+			r.unsupported(a.sub.pos, "SET (…) = (SELECT …) with a trigger that gets the new row before it is written").WithHint("Use UPDATE … FROM.")
+			break
+		}
+		values[item.relation.column(a.columns[0].name)] = a.x
+	}
+	return values
 }
 
 // updateTriggers makes resolved assignments fire the triggers. The one that SQLite computes first does that for all.
@@ -130,13 +151,10 @@ func (r *resolver) updateTriggers(list []assignment, item *rangeItem) []assignme
 		names = append(names, plain(a.columns)...)
 	}
 	triggers := r.noteChange(rel, "UPDATE", names)
-	if len(triggers) == 0 {
+	if len(triggers) == 0 || rel.Kind == View {
 		return list
 	}
-	old, values := item.columnValues(), item.columnValues()
-	for _, a := range assignmentsOf(assignedValues(list)) {
-		values[rel.column(a.columns[0].name)] = a.x
-	}
+	old, values := item.columnValues(), r.newValues(list, item)
 	columns := r.assignedColumns(rel, triggers, names)
 	list = nil
 	for _, i := range columns {

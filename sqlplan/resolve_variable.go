@@ -12,12 +12,14 @@ import (
 // Variables are those that a statement of a routine can use. Each one that it uses becomes a parameter of the plan.
 type Variables struct {
 	// Find returns the type of a variable or of its field, with the fields of a record; nil if there is none. The qualifier is a
-	// label, a variable, TransitionTable or "". $1 is a name too.
+	// label, a variable, both with a dot between them, TransitionTable or "". $1 is a name too.
 	Find func(qualifier, name string) (*pgtype.Field, error)
 	// Conflict is plpgsql.Program.Conflict.
 	Conflict string
 	// Assign makes SELECT a[i], x return a with x in that place.
 	Assign bool
+	// Cast makes SELECT x return x as a value of a declared type, unless that is zero.
+	Cast pgtype.Type
 }
 
 // TransitionTable is the qualifier of a trigger's transition tables, which are arrays of rows.
@@ -108,7 +110,7 @@ func (r *resolver) columnVariable(x *columnRef, sc *scope) expr {
 	}
 	v := r.options.Variables
 	if !isColumn || v != nil && v.Conflict == "use_variable" {
-		return r.variable(x.pos, x.table, x.column)
+		return r.variable(x.pos, strings.TrimPrefix(x.schema+"."+x.table, "."), x.column)
 	}
 	if v != nil && v.Conflict == "error" && r.own == 0 && r.stored == "" {
 		if found, _ := v.Find(x.table, x.column); found != nil { // a record without such a field is no conflict
@@ -142,10 +144,21 @@ func (r *resolver) transitionTable(x *tableRef, alias string, sc *scope) fromIte
 	if rows == nil {
 		return nil
 	}
-	return r.functionRef(&functionRef{pos: x.pos, alias: alias, columns: x.columns, call: &call{name: "unnest", args: []expr{rows}}}, sc)
+	// SQLite can index the rows of a subquery for a join, but not those of a function.
+	all := &query{core: &selectCore{items: []selectItem{{x: &star{}}}, from: []fromItem{&functionRef{call: &call{name: "unnest", args: []expr{rows}}}}}}
+	return r.addSubquery(&subqueryRef{pos: x.pos, sub: all, alias: alias, columns: x.columns, once: true}, r.query(all, nil), sc)
 }
 
-// assignPart carries out Variables.Assign.
+// prepareAssignment carries out Variables.Assign and Variables.Cast.
+func (r *resolver) prepareAssignment(s statement) {
+	if v := r.options.Variables; v.Assign {
+		r.assignPart(s)
+	} else if v.Cast.OID != 0 {
+		item := &s.(*selectStatement).query.core.items[0]
+		item.x = &cast{x: item.x, to: v.Cast}
+	}
+}
+
 func (r *resolver) assignPart(s statement) {
 	if x, ok := s.(*selectStatement); ok && x.query.core != nil && len(x.query.core.items) == 2 {
 		items := &x.query.core.items

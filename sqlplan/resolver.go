@@ -144,7 +144,7 @@ func (r *resolver) session(pos int, which SessionValue) expr {
 var sessionNames = map[SessionValue]string{
 	CurrentUser: "current_user", TimeZone: "a conversion by the session's time zone",
 	ApplicationName: "application_name", BackendPID: "pg_backend_pid()", InRecovery: "pg_is_in_recovery()",
-	Settings: "a setting of the session", Notifier: "the process id",
+	Settings: "a setting of the session", Notifier: "the process id", TriggerDepth: "pg_trigger_depth()",
 	TransactionID: "the transaction's id",
 	Channels:      "the session's channels", Activity: "the node's sessions", Locks: "the node's locks", StartTime: "the node's start time",
 	Cursors: "the session's cursors", Statements: "the session's statements", Copies: "the progress of COPY",
@@ -156,7 +156,7 @@ var sessionTypes = map[SessionValue]uint32{
 	BackendPID: pgtype.Int4, InRecovery: pgtype.Bool, Settings: pgtype.Text, Notifier: pgtype.Int4, Channels: pgtype.ArrayOf(pgtype.Text),
 	TransactionID: pgtype.Text, Activity: pgtype.Text, Locks: pgtype.Text, StartTime: pgtype.Timestamptz,
 	Cursors: pgtype.Text, Statements: pgtype.Text, Copies: pgtype.Text,
-	SequenceNumbers: pgtype.Text,
+	SequenceNumbers: pgtype.Text, TriggerDepth: pgtype.Int4,
 }
 
 // cteScope is a list of the WITH queries that can be used.

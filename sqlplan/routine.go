@@ -129,6 +129,7 @@ func (s *Schema) declared(oid uint32) DeclaredType {
 type RoutineTrigger struct {
 	Name, Table string
 	Before, Row bool
+	Instead     bool     `json:",omitempty"` // Before and Row are set too
 	Events      []string // INSERT, DELETE, UPDATE, TRUNCATE
 	Columns     []string `json:",omitempty"` // of UPDATE OF
 	When        string   `json:",omitempty"` // as it was written
@@ -146,8 +147,11 @@ type RoutineTrigger struct {
 // OID returns pg_trigger.oid.
 func (t *RoutineTrigger) OID() uint32 { return uint32(firstRoutineOID + t.number) }
 
-// Timing returns BEFORE or AFTER.
+// Timing returns BEFORE, AFTER or INSTEAD OF.
 func (t *RoutineTrigger) Timing() string {
+	if t.Instead {
+		return "INSTEAD OF"
+	}
 	if t.Before {
 		return "BEFORE"
 	}

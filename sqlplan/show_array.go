@@ -193,6 +193,9 @@ func (d *shower) setFunction(x *functionRef) (string, *Relation) {
 		d.fail()
 		return "", nil
 	}
+	if text, rel := d.routineInFrom(x.call.args[0]); rel != nil {
+		return text, rel
+	}
 	list, ok := x.call.args[0].(*call)
 	if !ok || len(list.args) == 0 {
 		d.fail()

@@ -95,6 +95,8 @@ func (d *shower) syntax(x *call, as uint32) (out shown, ok bool) {
 		if sqlOf(x.args[0]) == quoteText(userSetting) {
 			return shown{text: "CURRENT_USER", typ: pgtype.Name, name: "current_user", call: true}, true
 		}
+	case "q_call":
+		return d.routineCall(x), true
 	case "nextval", "currval":
 		return d.sequenceCall(x), true
 	case "q_interval_order":

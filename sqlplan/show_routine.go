@@ -172,3 +172,37 @@ func (s *Schema) showCondition(t *RoutineTrigger) Text {
 	}
 	return cmp.Or(s.Define(rel, sql).Trigger.When, written)
 }
+
+// routineCall shows q_call and q_call_set.
+func (d *shower) routineCall(x *call) shown {
+	f, element := d.schema.Routines.Keyed(textArgument(x, 0)), oidArgument(x, 1)
+	if f == nil || len(x.args) != 3+len(f.Inputs()) {
+		return d.fail()
+	}
+	var args []string
+	for i, p := range f.Inputs() {
+		t := d.schema.valueType(p.Type, element).OID
+		if args = append(args, d.bare(d.converted(typedConstant(x.args[3+i], t), t))); p.Mode == "variadic" {
+			args[i] = "VARIADIC " + args[i]
+		}
+	}
+	return shown{text: Qualified(f.Name) + "(" + strings.Join(args, ", ") + ")", typ: d.schema.valueType(f.Result, element).OID, name: BareName(f.Name), call: true}
+}
+
+// routineInFrom is setFunction for the results of a user-defined function. The relation is nil for other arrays.
+func (d *shower) routineInFrom(array expr) (string, *Relation) {
+	once, ok := array.(*subquery)
+	if !ok || once.sub.core == nil || len(once.sub.core.items) != 1 {
+		return "", nil
+	}
+	x, ok := once.sub.core.items[0].x.(*call)
+	if !ok || x.name != "q_call_set" {
+		return "", nil
+	}
+	result := d.routineCall(x)
+	rel := &Relation{Kind: View, Columns: []Column{{Name: "value", Type: pgtype.Of(result.typ)}, {Name: "ordinality", Type: pgtype.Of(pgtype.Int8)}}}
+	if pgtype.IsRow(result.typ) { // the stored query takes the fields out of whole rows
+		return "LATERAL (SELECT result, row_number() OVER () FROM " + result.text + " result)", rel
+	}
+	return "LATERAL " + result.text + " WITH ORDINALITY", rel
+}

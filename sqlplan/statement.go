@@ -55,8 +55,8 @@ func (s *Schema) Plan(text string, o Options) (*Plan, error) {
 		base, _ := s.Types.BaseType(pgtype.Of(oid))
 		r.params = append(r.params, pgtype.Of(base.OID))
 	}
-	if o.Variables != nil && o.Variables.Assign {
-		r.assignPart(statement)
+	if o.Variables != nil {
+		r.prepareAssignment(statement)
 	}
 	plan := r.plan(statement)
 	if r.err == nil && plan.Schema && s.Routines != nil {
@@ -279,6 +279,9 @@ func (r *resolver) plan(s statement) *Plan {
 // planChange plans INSERT, UPDATE and DELETE.
 func (r *resolver) planChange(s statement) *Plan {
 	r.write = true
+	if plan := r.planInstead(s); plan != nil {
+		return plan
+	}
 	cols, tag := r.change(s)
 	if x, ok := s.(*insertStatement); ok {
 		r.oneRow = r.err == nil && len(r.reads) == 0 && (x.source == nil || x.source.values != nil && len(x.source.values.rows) == 1)

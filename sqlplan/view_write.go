@@ -93,12 +93,16 @@ func combinesRows(e expr) bool {
 // writtenTable is target for the event "insert", "update" or "delete". For a view without a trigger it returns the table.
 func (r *resolver) writtenTable(t *tableRef, event string) *rangeItem {
 	item := r.target(t)
-	if r.err != nil || r.stored != "" { // a view can get its trigger later
+	if r.err != nil || r.stored != "" || t == r.instead { // a view can get its trigger later
 		return item
 	}
 	var chain []*simpleView
 	rel := item.relation
 	for rel.Kind == View && !slices.Contains(rel.instead, event) {
+		if r.callsInstead(rel, event) {
+			r.unsupported(t.pos, "firing an INSTEAD OF trigger from WITH, MERGE or another view").WithHint("Write to %s in a statement of its own.", rel.Name)
+			return nil
+		}
 		v := r.schema.simpleView(rel)
 		if v == nil || len(chain) == maxDepth {
 			r.fail(t.pos, errcode.ObjectNotInPrerequisiteState, "cannot %s rows of view \"%s\"", event, rel.Name).

@@ -114,13 +114,6 @@ SELECT current_database(), n.nspname, k.conname, current_database(), n.nspname,
 FROM pg_catalog.pg_constraint k JOIN pg_catalog.pg_namespace n ON n.oid = k.connamespace
 WHERE k.contype = 'f';
 
-CREATE VIEW information_schema.triggers AS
-SELECT current_database(), n.nspname, t.tgname, e.event, current_database(), n.nspname, c.relname, 1,
-  pg_get_expr(t.tgqual, t.tgrelid), substr(t.quorate_definition[1], strpos(t.quorate_definition[1], 'BEGIN')), 'ROW',
-  CASE WHEN t.tgtype & 2 = 2 THEN 'BEFORE' WHEN t.tgtype & 64 = 64 THEN 'INSTEAD OF' ELSE 'AFTER' END, NULL, NULL, NULL, NULL, NULL
-FROM pg_catalog.pg_trigger t JOIN pg_catalog.pg_class c ON c.oid = t.tgrelid JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
-  JOIN (SELECT 4 AS bit, 'INSERT' AS event UNION ALL SELECT 8, 'DELETE' UNION ALL SELECT 16, 'UPDATE') e ON t.tgtype & e.bit <> 0;
-
 CREATE VIEW information_schema.table_privileges AS
 SELECT current_user, current_user, current_database(), n.nspname, c.relname, p.privilege, 'YES', CASE WHEN p.privilege = 'SELECT' THEN 'YES' ELSE 'NO' END
 FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace

@@ -93,7 +93,10 @@ type (
 		Reverse      bool
 	}
 	// Elements are those of an array, for FOREACH.
-	Elements struct{ Array string }
+	Elements struct {
+		Array string
+		Slice int // the number of dimensions of each
+	}
 	// Exit is EXIT or CONTINUE.
 	Exit struct {
 		Continue    bool

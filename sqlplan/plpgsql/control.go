@@ -2,6 +2,7 @@ package plpgsql
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/quorate/quorate/internal/errcode"
@@ -153,11 +154,12 @@ func (p *parser) loop(label string) (name string, s *Loop) {
 		name, s.While = "WHILE", p.expression("loop")
 	case p.accept("foreach"):
 		s.Targets = list(p, ",", p.target)
-		if p.accept("slice") && !p.accept("0") {
-			p.fail(errcode.FeatureNotSupported, "FOREACH with SLICE is not supported").WithHint("Loop over generate_subscripts().")
+		slice := 0
+		if p.accept("slice") {
+			slice, _ = strconv.Atoi(p.oneOf("0", "1", "2", "3", "4", "5", "6"))
 		}
 		p.expect("in", "array")
-		name, s.Over = "FOREACH over array", &Elements{p.expression("loop")}
+		name, s.Over = "FOREACH over array", &Elements{p.expression("loop"), slice}
 	case p.accept("for"):
 		name, declared = p.forHead(s)
 	}
