@@ -92,7 +92,7 @@ func castNamed(x *call) (to pgtype.Type, ok bool) {
 	if !known || pgtype.InternalName(oid) != x.name || x.distinct || x.order != nil || x.filter != nil || x.over != nil {
 		return to, false
 	}
-	return pgtype.Of(oid), (isText(oid) || pgtype.IsString(from) || from == oid || sameStored(oid, from)) && pgtype.CastOf(from, oid) >= explicit
+	return pgtype.Of(oid), (isText(oid) || pgtype.IsString(from) || from == oid || sameStored(oid, from) || sameStored(from, oid) && oid == pgtype.OID) && pgtype.CastOf(from, oid) >= explicit
 }
 
 // isIdentityCast reports whether the name of a call is a type with the values of its argument. date, time and json are functions of SQLite.

@@ -529,9 +529,8 @@ func (r *resolver) caseExpr(x *caseExpr, sc *scope) expr {
 		r.comparable(conds, x.pos, "=")
 		x.operand, conds = conds[0], conds[1:]
 	}
-	if last := results[len(results)-1].base().typ; x.other != nil && last.OID == pgtype.Text && results[0].base().typ.OID == pgtype.Varchar ||
-		x.other != nil && last.OID == pgtype.Varchar && results[0].base().typ.OID == pgtype.Text { // ELSE decides
-		results[0] = r.coerce(results[0], pgtype.Of(last.OID), implicit)
+	if first, last := results[0].base().typ.OID, results[len(results)-1].base().typ.OID; x.other != nil && interchangeable(first, last) { // ELSE decides
+		results[0] = r.coerce(results[0], pgtype.Of(last), implicit)
 	}
 	x.typ = r.unify(results, "CASE")
 	for i := range x.whens {

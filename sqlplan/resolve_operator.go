@@ -86,6 +86,8 @@ func (r *resolver) arithmetic(x *binary) expr {
 		return x
 	}
 	switch {
+	case l == pgtype.Unknown && rt == pgtype.Unknown && x.op == "^":
+		x.l, x.r = r.toFloat(x.l), r.toFloat(x.r)
 	case l == pgtype.Unknown && rt == pgtype.Unknown:
 		if unknownParams([]expr{x.l, x.r}) || isNullConstant(x.l) || isNullConstant(x.r) {
 			x.l, x.r = r.coerce(x.l, pgtype.Of(pgtype.Int8), implicit), r.coerce(x.r, pgtype.Of(pgtype.Int8), implicit)

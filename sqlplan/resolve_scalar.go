@@ -78,7 +78,13 @@ func (r *resolver) adaptArguments(x *call) {
 		for i := 1; i < len(x.args); i += 2 {
 			if x.args[i].base().typ.OID == pgtype.Interval {
 				if x.args[i-1].base().typ.OID == pgtype.Unknown {
-					x.args[i-1] = r.coerce(x.args[i-1], pgtype.Of(x.args[3-i].base().typ.OID), implicit)
+					start := pgtype.Timestamptz
+					for _, t := range typesOf(x.args) {
+						if timeRank(t.OID) > 0 || t.OID == pgtype.Time {
+							start = t.OID
+						}
+					}
+					x.args[i-1] = r.coerce(x.args[i-1], pgtype.Of(start), implicit)
 				}
 				x.args[i] = r.binary(&binary{node: node{pos: x.pos}, op: "+", l: x.args[i-1], r: x.args[i]})
 			}
@@ -86,6 +92,8 @@ func (r *resolver) adaptArguments(x *call) {
 	case x.name == "string_agg" && len(x.args) == 2 && slices.Contains(typesOf(x.args), pgtype.Of(pgtype.Bytea)) && pgtype.CastOf(x.args[1].base().typ.OID, pgtype.Bytea) == implicit && !notNull(x.args[1]):
 		empty := &constant{node: node{x.pos, pgtype.Of(pgtype.Bytea)}, val: value.BlobBytes(nil)}
 		x.args[1] = r.unifyCall(&call{node: x.node, name: "coalesce", args: []expr{x.args[1], empty}})
+	case (x.name == "quote_literal" || x.name == "quote_nullable") && len(x.args) == 1 && r.hasTimes():
+		x.args[0] = r.toText(x.args[0])
 	case seesBlanks[x.name] && r.stored == "":
 		for i, a := range x.args {
 			if i > 0 || x.name != "format" && x.name != "concat_ws" {
@@ -137,6 +145,8 @@ func (r *resolver) nullIf(x *call) expr {
 	switch x.typ, x.emit = x.args[0].base().typ, "nullif"; {
 	case x.typ.OID == pgtype.CIDR:
 		x.typ.OID = pgtype.Inet
+	case timeRank(first.OID) > 0 && first.OID != x.typ.OID:
+		return r.coerce(x, first, explicit)
 	case first.OID == pgtype.Name:
 		x.typ = first
 	}
@@ -150,6 +160,14 @@ func (r *resolver) typeConstant(pos int, t pgtype.Type) expr {
 		return text(pos, name)
 	}
 	return &constant{node: node{pos, pgtype.Of(pgtype.RegType)}, val: value.Int(int64(t.OID)), written: name}
+}
+
+// interchangeable reports whether two different types convert to each other implicitly, and neither truncates strings.
+func interchangeable(a, b uint32) bool {
+	plain := func(oid uint32) bool {
+		return oid == pgtype.Text || oid == pgtype.Varchar || pgtype.Defined(oid) != nil && !pgtype.IsRow(oid)
+	}
+	return a != b && plain(a) && plain(b) && pgtype.CastOf(a, b) == implicit && pgtype.CastOf(b, a) == implicit
 }
 
 // extremeType returns the type of min() and max().

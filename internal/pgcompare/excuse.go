@@ -15,7 +15,7 @@ import (
 // The differences that we accept are in this file and in docs/internals/testing.md.
 var (
 	// lenient matches PostgreSQL's errors for statements that Quorate answers.
-	lenient = regexp.MustCompile(`is not unique|could not determine polymorphic|operator for type json|^(integer|smallint) out of range|date [+-] bigint|bigint \+ date|` +
+	lenient = regexp.MustCompile(`is not unique|could not determine polymorphic|operator for type json|^(integer|smallint) out of range|(date [+-]|<<|>>) bigint|bigint \+ date|` +
 		`function (min|max|date|time|char|json_object|varchar|bpchar\w*|name)\(.*\) does not exist|types (interval and time w|time without time zone and interval)`)
 	// choosing matches what returns any one of equal values.
 	choosing = regexp.MustCompile(`union|distinct|"(min|max)"|greatest|least|_larger|_smaller`)
@@ -35,6 +35,8 @@ var known = regexp.MustCompile("(?s)" + strings.Join([]string{
 	`"right"\(.*(c_integer|-2147483648)`,
 	// PostgreSQL takes many texts for the rules of a time zone, and for MAC addresses.
 	`22023 time zone "|type macaddr|"macaddr" value`,
+	// PostgreSQL may round a power to the other side if it is nearly a half.
+	`pow.*numeric_inc`,
 	// PostgreSQL compares a date with a timestamp without converting it.
 	`Quorate: +22008 date out of range for timestamp`,
 	// Only one server checks an argument if another is NULL.
@@ -67,7 +69,7 @@ func (c *Comparison) excused(ctx context.Context, d *Difference, s statement) (b
 		if err != nil {
 			return false, err
 		}
-		fails := isDataError(b) && (isDataError(a) || a.Refused() || lenient.MatchString(b.Message)) && (isDataError(ours) || isDataError(theirs))
+		fails := (isDataError(b) || b.Code == overLimit || b.Refused()) && (isDataError(a) || a.Code == overLimit || a.Refused() || lenient.MatchString(b.Message)) && (isDataError(ours) || isDataError(theirs))
 		if operand == s.expression {
 			fails = fails && !strings.Contains(s.after, "where id") && s.after != ""
 		}
@@ -96,13 +98,15 @@ func (a *Answer) close(b *Answer, anyScale bool) bool {
 			return false
 		}
 		for r := range a.Rows {
-			if !column.close(strings.Trim(a.Rows[r][i], `"`), strings.Trim(b.Rows[r][i], `"`), anyScale) {
+			if !column.close(unquoted(a.Rows[r][i]), unquoted(b.Rows[r][i]), anyScale) {
 				return false
 			}
 		}
 	}
 	return true
 }
+
+func unquoted(s string) string { return strings.TrimPrefix(strings.TrimSuffix(s, `"`), `"`) }
 
 func (c Column) close(a, b string, anyScale bool) bool {
 	switch {

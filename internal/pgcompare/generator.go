@@ -3,6 +3,7 @@ package pgcompare
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 )
 
 // generator makes random statements about the table v.
@@ -88,17 +89,27 @@ func (g *generator) expression(oid uint32, depth int) *expression {
 	return g.call(pick(g, list), depth-1)
 }
 
-// call returns a call of a function or an operator, now and then with an argument of another type.
+// call returns a call of a function or an operator, now and then with an argument of a related type, or with a last one of
+// unknown type.
 func (g *generator) call(s signature, depth int) *expression {
 	e := &expression{oid: s.result, parts: s.parts}
-	for _, oid := range s.args {
-		if g.IntN(20) == 0 {
-			oid = pick(g, kinds).oid
+	for i, oid := range s.args {
+		for _, types := range related {
+			if slices.Contains(types, oid) && g.IntN(20) == 0 {
+				oid = pick(g, types)
+			}
 		}
-		e.args = append(e.args, g.expression(oid, depth))
+		arg := g.expression(oid, depth)
+		if i > 0 && i == len(s.args)-1 && g.IntN(8) == 0 {
+			arg = leaf(oid, quote(pick(g, kindOf(oid).values)))
+		}
+		e.args = append(e.args, arg)
 	}
 	return e
 }
+
+// related are the numbers, the strings and the points in time.
+var related = [][]uint32{{21, 23, 20, 1700, 701}, {25, 1043}, {1082, 1114, 1184}}
 
 // leaf returns a column or a literal.
 func (g *generator) leaf(oid uint32) *expression {
@@ -110,9 +121,7 @@ func (g *generator) leaf(oid uint32) *expression {
 	}
 	k := pick(g, of)
 	switch v := pick(g, k.values); g.IntN(8) {
-	case 0:
-		return leaf(oid, quote(v)) // of unknown type
-	case 1, 2:
+	case 0, 1, 2:
 		return leaf(oid, quote(v)+"::"+k.name)
 	case 3:
 		if oid == 23 || oid == 1700 && v[0] <= '9' {
