@@ -390,7 +390,7 @@ func (r *resolver) applyFunction(x *call, f *pgfunc.Function, sc *scope) expr {
 	if result.OID == pgtype.AnyArray && !f.Aggregate {
 		result = pgtype.Of(r.arrayOf(x.pos, element))
 	}
-	if f.TypeArgs && isJSON(f.Result) {
+	if f.TypeArgs && (isJSON(f.Result) || f.Result == pgtype.Text) {
 		r.shownInJSON(x.args)
 	}
 	for i, a := range x.args {

@@ -1,6 +1,8 @@
 package sqlplan
 
 import (
+	"slices"
+
 	"fmt"
 
 	"github.com/quorate/quorate/internal/value"
@@ -41,8 +43,16 @@ func (r *resolver) callOwn(pos int, name string, args ...expr) expr {
 // showObjects converts the results of a query that are regclass and similar to their result form, "16385 users". Whether
 // the client gets the number or the name depends on the format that it asks for.
 func (r *resolver) showObjects(q *query) *query {
+	if r.err == nil && slices.ContainsFunc(q.cols, func(c outColumn) bool { return r.isShownByName(pgtype.ElementOf(c.typ.OID)) }) {
+		cols := slices.Clone(q.cols)
+		q = starOf(q) // SQLite cannot give an aggregate to json_each
+		q.cols = cols
+	}
 	return r.changeColumns(q, func(i int, x expr) expr {
 		t := q.cols[i].typ
+		if r.isShownByName(pgtype.ElementOf(t.OID)) && r.err == nil {
+			return r.showObjectList(x)
+		}
 		if !r.isShownByName(t.OID) || r.err != nil {
 			return x
 		}
@@ -54,6 +64,13 @@ func (r *resolver) showObjects(q *query) *query {
 		parts := &binary{node: number.node, op: "||", l: number, r: text(number.pos, " ")}
 		return &binary{node: node{x.base().pos, t}, op: "||", l: parts, r: name}
 	})
+}
+
+// showObjectList gives the elements of an array with one dimension their result form.
+func (r *resolver) showObjectList(x expr) expr {
+	typ := x.base().typ
+	list := r.formula("CASE WHEN array_ndims($1) = 1 THEN ARRAY(SELECT e::oid::text || ' ' || e::text FROM unnest($1) e) END", x)
+	return &emitCall{node: node{x.base().pos, typ}, name: "coalesce", args: []expr{list, x}}
 }
 
 // isShownByName reports whether the names of a type's values are in the catalogues. Those of built-in types are in the program.

@@ -227,7 +227,7 @@ func (r *resolver) plan(s statement) *Plan {
 		if r.locking && r.err == nil {
 			locking, locked = findLocks(x.query)
 		}
-		if slices.ContainsFunc(cols, func(c outColumn) bool { return r.isShownByName(c.typ.OID) }) {
+		if slices.ContainsFunc(cols, func(c outColumn) bool { return r.isShownByName(scalar(c.typ.OID)) }) {
 			x.query = r.showObjects(x.query)
 			if locked != nil {
 				locked = r.showObjects(locked)

@@ -234,6 +234,9 @@ func (r *resolver) castCall(e expr, from, to pgtype.Type, c pgtype.CastContext) 
 	if r.isShownByName(from.OID) && isText(to.OID) && !r.everywhere() {
 		return r.coerce(r.callOwn(pos, pgtype.InternalName(from.OID)+"out", e), to, c)
 	}
+	if r.isShownByName(pgtype.ElementOf(from.OID)) && isText(scalar(to.OID)) && !r.everywhere() {
+		e = r.showObjectList(e)
+	}
 	if pgtype.ElementOf(to.OID) != 0 {
 		r.needsArrays(pos)
 		var zone expr = text(pos, "UTC")

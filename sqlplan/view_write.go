@@ -75,6 +75,23 @@ func (s *Schema) simpleView(view *Relation) *simpleView {
 	return v
 }
 
+// UpdatableColumns returns the numbers of the columns that statements can write without a trigger.
+func (s *Schema) UpdatableColumns(rel *Relation) (numbers []int) {
+	if rel.Kind != View {
+		for i := range rel.Columns {
+			numbers = append(numbers, i+1)
+		}
+	} else if v := s.simpleView(rel); v != nil {
+		below := s.UpdatableColumns(v.source)
+		for i, name := range v.columns {
+			if slices.Contains(below, v.source.column(name)+1) {
+				numbers = append(numbers, i+1)
+			}
+		}
+	}
+	return numbers
+}
+
 // combinesRows reports whether a stored expression calls an aggregate or a window function.
 func combinesRows(e expr) bool {
 	switch x := e.(type) {

@@ -103,7 +103,11 @@ func (f *filler) relation(r *sqlplan.Relation, o *Object, def sqlplan.Definition
 		for _, used := range t.def.Reads { // pg_dump creates them before the view
 			f.depends(pgRewriteOID, rule, int64(used.OID), 0, "n")
 		}
-		f.insert("pg_rewrite", "oid, rulename, ev_class, ev_type, ev_enabled, is_instead, quorate_definition",
+		var updatable []value.Value
+		for _, n := range f.schema.UpdatableColumns(r) {
+			updatable = append(updatable, value.Int(int64(n)))
+		}
+		f.insert("pg_rewrite", "quorate_updatable, oid, rulename, ev_class, ev_type, ev_enabled, is_instead, quorate_definition", pgtype.StoredArray(updatable),
 			value.Int(rule), value.String("_RETURN"), value.Int(int64(r.OID)), value.String("1"), value.String("O"), value.Bool(true), texts(t.def.Query))
 	}
 	f.describe(pgClassOID, int64(t.OID), 0, t.Name, "relation", "")

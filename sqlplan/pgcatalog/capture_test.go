@@ -76,7 +76,7 @@ func TestCapture(t *testing.T) {
 			" AND NOT EXISTS (SELECT FROM unnest(proargtypes) a WHERE a NOT IN " + known + ")" +
 			" OR EXISTS (SELECT FROM pg_cast WHERE p.oid = castfunc AND castsource IN " + known + " AND casttarget IN " + known + ")" +
 			" OR EXISTS (SELECT FROM pg_operator WHERE p.oid = oprcode AND " + operators + ")" +
-			" OR EXISTS (SELECT FROM pg_language WHERE p.oid IN (lanvalidator, lanplcallfoid, laninline)) OR pronamespace <> 11" +
+			" OR EXISTS (SELECT FROM pg_language WHERE p.oid IN (lanvalidator, lanplcallfoid, laninline)) OR pronamespace <> 11 OR proname ~ '^enum_(in|out|send|recv)$'" +
 			" OR EXISTS (SELECT FROM pg_am WHERE p.oid = amhandler)" +
 			" OR EXISTS (SELECT FROM pg_type WHERE p.oid IN (typinput, typoutput, typreceive, typsend, typmodin, typmodout, typanalyze, typsubscript))" +
 			" OR EXISTS (SELECT FROM pg_range WHERE p.oid IN (rngcanonical, rngsubdiff))"},

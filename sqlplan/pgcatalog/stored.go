@@ -44,7 +44,7 @@ var stored = map[string]storedTable{
 	"pg_opfamily":             {key: "oid", inserted: true},
 	"pg_proc":                 {key: "oid", indexes: []string{"proname"}, own: definition},
 	"pg_range":                {key: "rngtypid"},
-	"pg_rewrite":              {key: "oid", indexes: []string{"ev_class"}, own: definition},
+	"pg_rewrite":              {key: "oid", indexes: []string{"ev_class"}, own: append([]Column{{Name: "quorate_updatable", Type: pgtype.ArrayOf(pgtype.Int4), Own: true}}, definition...)},
 	"pg_sequence":             {key: "seqrelid"},
 	"pg_shdescription":        {key: "objoid, classoid"},
 	"pg_tablespace":           {key: "oid"},
@@ -61,6 +61,11 @@ func (r *Relation) SQL() string {
 	for _, c := range r.Columns {
 		class, zero := storage(c.Type)
 		fmt.Fprintf(&b, "%s %s", c.Name, class)
+		if c.Name == "nspname" {
+			// With the default collation, SQLite puts the constant of nspname = 'a' into the other conditions. It then tests
+			// (nspname || '.' || relname)::regclass for the tables of all schemas, which fails.
+			b.WriteString(" COLLATE RTRIM")
+		}
 		switch {
 		case def.inserted && c.Name == def.key:
 			b.WriteString(" NOT NULL UNIQUE")

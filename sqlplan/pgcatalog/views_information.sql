@@ -11,12 +11,14 @@ SELECT current_database(), nspname, pg_get_userbyid(nspowner), NULL, NULL, NULL,
 
 CREATE VIEW information_schema.tables AS
 SELECT current_database(), n.nspname, c.relname, CASE WHEN c.relpersistence = 't' THEN 'LOCAL TEMPORARY' WHEN c.relkind = 'v' THEN 'VIEW' ELSE 'BASE TABLE' END,
-  NULL, NULL, NULL, NULL, NULL, CASE WHEN c.relkind = 'v' THEN 'NO' ELSE 'YES' END, 'NO', NULL
+  NULL, NULL, NULL, NULL, NULL, CASE WHEN pg_relation_is_updatable(c.oid::regclass, false) > 0 THEN 'YES' ELSE 'NO' END, 'NO', NULL
 FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
 WHERE c.relkind IN ('r', 'v');
 
 CREATE VIEW information_schema.views AS
-SELECT current_database(), n.nspname, c.relname, quorate_qualify(r.quorate_definition[1]), 'NONE', 'NO', 'NO', 'NO', 'NO', 'NO'
+SELECT current_database(), n.nspname, c.relname, quorate_qualify(r.quorate_definition[1]), 'NONE',
+  CASE WHEN pg_relation_is_updatable(c.oid::regclass, false) > 0 THEN 'YES' ELSE 'NO' END,
+  CASE WHEN pg_relation_is_updatable(c.oid::regclass, false) > 0 THEN 'YES' ELSE 'NO' END, 'NO', 'NO', 'NO'
 FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
   LEFT JOIN pg_catalog.pg_rewrite r ON r.ev_class = c.oid
 WHERE c.relkind = 'v';
@@ -44,7 +46,7 @@ SELECT current_database(), n.nspname, c.relname, a.attname, a.attnum,
   CASE WHEN a.attidentity <> '' AND (SELECT s.seqcycle FROM pg_catalog.pg_depend x JOIN pg_catalog.pg_sequence s ON s.seqrelid = x.objid WHERE x.refobjid = a.attrelid AND x.refobjsubid = a.attnum AND x.deptype = 'i') THEN 'YES' ELSE 'NO' END,
   CASE WHEN a.attgenerated = '' THEN 'NEVER' ELSE 'ALWAYS' END,
   CASE WHEN a.attgenerated <> '' THEN pg_get_expr(d.adbin, d.adrelid) END,
-  CASE WHEN c.relkind = 'r' THEN 'YES' ELSE 'NO' END
+  CASE WHEN c.relkind = 'r' OR pg_column_is_updatable(c.oid::regclass, a.attnum, false) THEN 'YES' ELSE 'NO' END
 FROM pg_catalog.pg_attribute a JOIN pg_catalog.pg_class c ON c.oid = a.attrelid
   JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace JOIN pg_catalog.pg_type t ON t.oid = a.atttypid
   LEFT JOIN pg_catalog.pg_type b ON b.oid = CASE WHEN t.typtype = 'd' THEN t.typbasetype ELSE t.oid END

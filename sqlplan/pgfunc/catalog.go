@@ -16,13 +16,14 @@ import (
 // OwnPrefix begins the names of functions that only the functions of package pgcatalog call.
 const OwnPrefix = "quorate_"
 
-// catalogFunctions are what the functions of package pgcatalog need of Go. They are called in queries only, so their
+// catalogFunctions are what the functions of package pgcatalog need of Go. Only the client's node calls them, so their
 // answers may change.
 var catalogFunctions = []entry{
 	{"quorate_format_type(oid, int4) text; null", formatType},
 	{"quorate_type_oid(text) oid", typeOID},
 	{"quorate_zones() _text", zoneNames},
 	{"quorate_zone_state(text) text; volatile", zoneState},
+	{"quorate_value_size(any) int4; types", valueSize},
 	{"quorate_oid(text) oid", numericOID},
 	{"quorate_name_part(text, int4) text", namePart},
 	{"quorate_qualify_by(text, text) text", qualify},
@@ -140,4 +141,12 @@ func zoneState(ctx Context, args []value.Value) (value.Value, error) {
 	now := time.UnixMicro(ctx.NowMicros()).In(location)
 	abbreviation, offset := now.Zone()
 	return value.String(fmt.Sprintf("%s %d %t", abbreviation, offset, now.IsDST())), nil
+}
+
+// valueSize returns the size of a value's type or, if that varies, of its stored form with a byte for the length.
+func valueSize(_ Context, args []value.Value) (value.Value, error) {
+	if size := pgtype.Size(uint32(args[1].Int())); size > 0 {
+		return value.Int(int64(size)), nil
+	}
+	return value.Int(int64(len(textOf(args[0])) + 1)), nil
 }
