@@ -42,13 +42,15 @@ func answerOf(t *testing.T, c *pgx.Conn, sql string) string {
 	return "    " + text + "\n"
 }
 
-// reloadLine makes a script of TestTypes go on in a new cluster, which has imported a dump of the present one.
+// reloadLine makes a script go on in a new cluster, which has imported a dump of the present one.
 const reloadLine = "-- after dump and import\n"
 
-// TestTypes runs the scripts in testdata/types. Each line is a statement, and the indented lines after it are the answer of PostgreSQL 15.
+func TestTypes(t *testing.T) { runScripts(t, "testdata/types/*.txt") }
+
+// runScripts runs the scripts that match a pattern. Each line is a statement, and the indented lines after it are the answer of PostgreSQL 15.
 // The flag node.postgres records them. It drops the schema public of that database.
-func TestTypes(t *testing.T) {
-	paths, err := filepath.Glob("testdata/types/*.txt")
+func runScripts(t *testing.T, pattern string) {
+	paths, err := filepath.Glob(pattern)
 	if err != nil || len(paths) == 0 {
 		t.Fatal("no scripts", err)
 	}
@@ -108,6 +110,9 @@ func recordAnswers(t *testing.T, path string, statements []string) {
 	}
 	var b strings.Builder
 	for _, sql := range statements {
+		if sql == reloadLine {
+			answerOf(t, c, "reset statement_timeout")
+		}
 		b.WriteString(sql + answerOf(t, c, sql))
 	}
 	if err := os.WriteFile(path, []byte(b.String()), 0o644); err != nil {
