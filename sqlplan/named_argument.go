@@ -51,7 +51,8 @@ func (r *resolver) positional(x *call) {
 	}
 	first := len(x.args) - len(x.names)
 	args := slices.Clone(x.args[:first])
-	for left := len(x.names); left > 0; {
+	hasDefault := func(i int) bool { return i < len(parameters) && strings.Contains(parameters[i], "=") }
+	for left := len(x.names); left > 0 || hasDefault(len(args)); {
 		var name, otherwise string
 		if len(args) < len(parameters) {
 			name, otherwise, _ = strings.Cut(parameters[len(args)], "=")

@@ -2,8 +2,9 @@ package sqltext
 
 import "strings"
 
-// Trigger tells whether a semicolon is in the body of CREATE TRIGGER … BEGIN …; END, or ends the statement. The body
-// ends at the first END after a semicolon. Other ENDs belong to a CASE or are names.
+// Trigger tells whether a semicolon is in the body of CREATE TRIGGER … BEGIN …; END or CREATE FUNCTION … BEGIN ATOMIC
+// …; END, or ends the statement. The body ends at the first END after a semicolon.
+// Other ENDs belong to a CASE or are names.
 type Trigger struct{ state triggerState }
 
 type triggerState uint8
@@ -11,7 +12,9 @@ type triggerState uint8
 const (
 	atStart triggerState = iota
 	afterCreate
-	beforeBody // CREATE TRIGGER was read
+	beforeBody   // CREATE TRIGGER was read
+	beforeAtomic // CREATE FUNCTION or PROCEDURE was read
+	afterBegin   // and then BEGIN
 	inBody
 	afterSemicolon // in the body, after a semicolon or BEGIN
 	noTrigger      // it is another statement, or the body has ended
@@ -30,11 +33,21 @@ func (t *Trigger) Read(token string) {
 		switch {
 		case strings.EqualFold(token, "TRIGGER"):
 			t.state = beforeBody
+		case IsOneOf(token, "FUNCTION", "PROCEDURE"):
+			t.state = beforeAtomic
 		case !IsOneOf(token, "OR", "REPLACE", "CONSTRAINT", "TEMP", "TEMPORARY"):
 			t.state = noTrigger
 		}
 	case beforeBody:
 		if strings.EqualFold(token, "BEGIN") {
+			t.state = afterSemicolon
+		}
+	case beforeAtomic:
+		if strings.EqualFold(token, "BEGIN") {
+			t.state = afterBegin
+		}
+	case afterBegin:
+		if t.state = beforeAtomic; strings.EqualFold(token, "ATOMIC") {
 			t.state = afterSemicolon
 		}
 	case inBody, afterSemicolon:
