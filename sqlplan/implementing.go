@@ -98,5 +98,5 @@ func castNamed(x *call) (to pgtype.Type, ok bool) {
 // isIdentityCast reports whether the name of a call is a type with the values of its argument. date, time and json are functions of SQLite.
 func isIdentityCast(x *call) bool {
 	from := x.args[0].base().typ.OID
-	return x.name == "oid" && isInteger(from) || x.name == pgtype.InternalName(from) && pgfunc.Lookup(x.name, feature.Released) == nil
+	return x.name == "oid" && from == pgtype.Int4 || x.name == pgtype.InternalName(from) && pgfunc.Lookup(x.name, feature.Released) == nil
 }

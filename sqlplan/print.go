@@ -1,6 +1,7 @@
 package sqlplan
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -480,7 +481,7 @@ func (p *printer) frameBound(b frameBound) {
 
 func (p *printer) orderItems(items []orderItem) {
 	writeList(p, items, func(o orderItem) {
-		if o.ordinal > 0 {
+		if o.x = notFolded(o.x); o.ordinal > 0 {
 			p.w(strconv.Itoa(o.ordinal))
 		} else if o.collation != "" {
 			p.operand(o.x)
@@ -503,4 +504,16 @@ func (p *printer) orderItems(items []orderItem) {
 			p.w(" NULLS LAST")
 		}
 	})
+}
+
+// notFolded wraps an AND for ORDER BY or GROUP BY if SQLite's parser may replace it by 0, the number of no column.
+func notFolded(e expr) expr {
+	x, ok := e.(*logical)
+	if !ok || x.op != "AND" || !slices.ContainsFunc(x.args, func(a expr) bool {
+		_, isConstant := a.(*constant)
+		return isConstant || notFolded(a) != a
+	}) {
+		return e
+	}
+	return &emitCall{node: x.node, name: "ifnull", args: []expr{e, &constant{}}}
 }

@@ -284,7 +284,7 @@ func (p *printer) groups(list []expr) {
 			p.w(", NULL)")
 			return
 		}
-		p.grouped(e)
+		p.grouped(notFolded(e))
 	})
 }
 

@@ -25,7 +25,7 @@ var (
 var known = regexp.MustCompile("(?s)" + strings.Join([]string{
 	// SQLite has a function of the same name.
 	`"(time|char)"\(|"date"\('[^']*'\)|"date"\(.*PostgreSQL: 2200`,
-	`"replace"\(.*null`,
+	`"replace"\(.*(null|PostgreSQL: [^\n]*NULL)`,
 	// SQLite adds floats with more bits.
 	`"(sum|avg)"\(.*PostgreSQL: [^\n]*((sum|avg) 70[01]|out of range: overflow)`,
 	// PostgreSQL 15 overflows without an error.
@@ -34,6 +34,7 @@ var known = regexp.MustCompile("(?s)" + strings.Join([]string{
 	`Quorate: +2201B invalid regular expression: invalid escape`,
 	`"right"\(.*(c_integer|-2147483648)`,
 	// PostgreSQL takes many texts for the rules of a time zone, and for MAC addresses.
+	`"(timezone|date_trunc|make_timestamptz)"\(.*(numeric|real|double|varchar)`,
 	`22023 time zone "|type macaddr|"macaddr" value`,
 	// PostgreSQL may round a power to the other side if it is nearly a half.
 	`pow.*numeric_inc`,
@@ -58,9 +59,13 @@ func (c *Comparison) excused(ctx context.Context, d *Difference, s statement) (b
 		ours.Code != "" && theirs.Code != "" && isDataError(ours) != isDataError(theirs) && ours.Code[0] != 'X': // a value and a type are wrong
 		return true, nil
 	}
+	oneRow := strings.Contains(s.after, "where id")
 	// Whether an operand is evaluated at all, and which first, is not defined. A small difference in one can cause a large one.
 	for _, operand := range append(s.expression.operands(), s.expression) {
 		sql := statement{"select ", " from v", operand}.String()
+		if oneRow {
+			sql = statement{"select ", s.after, operand}.String()
+		}
 		a, err := Ask(ctx, c.Quorate, sql)
 		if err != nil {
 			return false, err
@@ -70,8 +75,9 @@ func (c *Comparison) excused(ctx context.Context, d *Difference, s statement) (b
 			return false, err
 		}
 		fails := (isDataError(b) || b.Code == overLimit || b.Refused()) && (isDataError(a) || a.Code == overLimit || a.Refused() || lenient.MatchString(b.Message)) && (isDataError(ours) || isDataError(theirs))
+		fails = fails || a.Code != "" && a.Code == b.Code && (ours.Code == a.Code || theirs.Code == a.Code)
 		if operand == s.expression {
-			fails = fails && !strings.Contains(s.after, "where id") && s.after != ""
+			fails = fails && !oneRow && s.after != ""
 		}
 		if fails || !a.Equal(b) && a.close(b, choosing.MatchString(sql)) {
 			return true, nil

@@ -1,6 +1,7 @@
 package pgtime
 
 import (
+	"strings"
 	"unicode/utf8"
 
 	"github.com/quorate/quorate/internal/errcode"
@@ -54,6 +55,7 @@ func errZone(name string) error {
 // quote quotes s for an error message, and truncates it.
 func quote(s string) string {
 	const limit = 200
+	s = strings.ToValidUTF8(s, "?") // a field may end within a character
 	if len(s) > limit {
 		cut := limit
 		for cut > 0 && !utf8.RuneStart(s[cut]) {

@@ -3,6 +3,7 @@ package pgtime
 import (
 	"sort"
 	"strings"
+	"unicode/utf8"
 )
 
 // pattern is a template pattern of to_char() and to_date() (manual, section 9.8).
@@ -140,10 +141,8 @@ func parseTemplate(s string) []templatePart {
 }
 
 func runeLength(s string) int {
-	for i := range s[1:] {
-		return i + 1
-	}
-	return len(s)
+	_, n := utf8.DecodeRuneInString(s)
+	return n
 }
 
 // patternAt returns the longest pattern at the start of s. Its letters have one case, except for names like Month.
