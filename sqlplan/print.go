@@ -506,14 +506,22 @@ func (p *printer) orderItems(items []orderItem) {
 	})
 }
 
-// notFolded wraps an AND for ORDER BY or GROUP BY if SQLite's parser may replace it by 0, the number of no column.
+// notFolded wraps a condition for ORDER BY or GROUP BY if SQLite's parser may replace it by 0 or 1, the number of a column.
 func notFolded(e expr) expr {
-	x, ok := e.(*logical)
-	if !ok || x.op != "AND" || !slices.ContainsFunc(x.args, func(a expr) bool {
+	var operands []expr
+	switch e.(type) {
+	case *logical, *isTest:
+		operands = children(e)
+	}
+	folds := func(a expr) bool {
 		_, isConstant := a.(*constant)
 		return isConstant || notFolded(a) != a
-	}) {
+	}
+	if x, ok := e.(*binary); ok && strings.HasPrefix(x.op, "IS") {
+		operands = []expr{x.l}
+	}
+	if !slices.ContainsFunc(operands, folds) {
 		return e
 	}
-	return &emitCall{node: x.node, name: "ifnull", args: []expr{e, &constant{}}}
+	return &emitCall{node: *e.base(), name: "ifnull", args: []expr{e, &constant{}}}
 }

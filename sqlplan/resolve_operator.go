@@ -86,7 +86,7 @@ func (r *resolver) arithmetic(x *binary) expr {
 		return x
 	}
 	switch {
-	case l == pgtype.Unknown && rt == pgtype.Unknown && x.op == "^":
+	case x.op == "^" && (l == pgtype.Unknown && (rt == l || isInteger(rt) || isFloat(rt)) || rt == pgtype.Unknown && (isInteger(l) || isFloat(l))):
 		x.l, x.r = r.toFloat(x.l), r.toFloat(x.r)
 	case l == pgtype.Unknown && rt == pgtype.Unknown:
 		if unknownParams([]expr{x.l, x.r}) || isNullConstant(x.l) || isNullConstant(x.r) {

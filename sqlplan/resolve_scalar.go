@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/errcode"
+	"github.com/quorate/quorate/internal/feature"
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/sqlplan/pgfunc"
 	"github.com/quorate/quorate/sqlplan/pgtype"
@@ -94,6 +95,10 @@ func (r *resolver) adaptArguments(x *call) {
 		x.args[1] = r.unifyCall(&call{node: x.node, name: "coalesce", args: []expr{x.args[1], empty}})
 	case (x.name == "quote_literal" || x.name == "quote_nullable") && len(x.args) == 1 && r.hasTimes():
 		x.args[0] = r.toText(x.args[0])
+	case x.name == "make_interval":
+		for len(x.args) < len(pgfunc.Lookup(x.name, feature.Newest)[0].Args) {
+			x.args = append(x.args, &constant{node: node{x.pos, pgtype.Of(pgtype.Int4)}, val: value.Int(0)})
+		}
 	case seesBlanks[x.name] && r.stored == "":
 		for i, a := range x.args {
 			if i > 0 || x.name != "format" && x.name != "concat_ws" {

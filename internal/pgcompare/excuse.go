@@ -15,7 +15,7 @@ import (
 // The differences that we accept are in this file and in docs/internals/testing.md.
 var (
 	// lenient matches PostgreSQL's errors for statements that Quorate answers.
-	lenient = regexp.MustCompile(`is not unique|could not determine polymorphic|operator for type json|^(integer|smallint) out of range|(date [+-]|<<|>>) bigint|bigint \+ date|` +
+	lenient = regexp.MustCompile(`is not unique|non-integer constant|could not determine polymorphic|operator for type json|^(integer|smallint) out of range|(date [+-]|<<|>>) bigint|bigint \+ date|` +
 		`function (min|max|date|time|char|json_object|varchar|bpchar\w*|name)\(.*\) does not exist|types (interval and time w|time without time zone and interval)`)
 	// choosing matches what returns any one of equal values.
 	choosing = regexp.MustCompile(`union|distinct|"(min|max)"|greatest|least|_larger|_smaller`)
@@ -26,11 +26,14 @@ var known = regexp.MustCompile("(?s)" + strings.Join([]string{
 	// SQLite has a function of the same name.
 	`"(time|char)"\(|"date"\('[^']*'\)|"date"\(.*PostgreSQL: 2200`,
 	`"replace"\(.*(null|PostgreSQL: [^\n]*NULL)`,
-	// SQLite adds floats with more bits.
+	// Quorate takes a path of several dimensions, and has no negative zero in arrays and columns.
+	`jsonb.*PostgreSQL: 2202E|PostgreSQL: [^\n]*[{,]-0[},]`,
+	// Quorate calculates these with more bits.
+	`"width_bucket"\(.*(double|real)`,
 	`"(sum|avg)"\(.*PostgreSQL: [^\n]*((sum|avg) 70[01]|out of range: overflow)`,
 	// PostgreSQL 15 overflows without an error.
 	`Quorate: +22008 interval out of range`,
-	`inet.*(c_bigint|-9223372036854775808).*PostgreSQL: 22003 result`,
+	`inet.*(c_bigint|-9223372036854775808).*22003 result`,
 	`Quorate: +2201B invalid regular expression: invalid escape`,
 	`"right"\(.*(c_integer|-2147483648)`,
 	// PostgreSQL takes many texts for the rules of a time zone, and for MAC addresses.

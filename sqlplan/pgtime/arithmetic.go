@@ -44,7 +44,12 @@ func (t Timestamp) addDays(iv Interval) (Timestamp, error) {
 		}
 	}
 	if iv.Days != 0 {
-		return t.addMicros(int64(iv.Days) * Day)
+		half, ok := mulInt(int64(iv.Days), Day/2) // the range of timestamps has more microseconds than an int64
+		middle, err := t.addMicros(half)
+		if !ok || err != nil {
+			return 0, errTimestampRange()
+		}
+		return middle.addMicros(half)
 	}
 	return t, nil
 }
