@@ -175,7 +175,7 @@ func TestCatalog(t *testing.T) {
 // TestUnusedParameter checks that a parameter can have no effect on the result.
 func TestUnusedParameter(t *testing.T) {
 	f := openTest(t)
-	for _, sql := range []string{"SELECT has_table_privilege($1::text, 'select')", "SELECT has_table_privilege($1::text, 'select'), current_user"} {
+	for _, sql := range []string{"SELECT pg_has_role($1::text, 'member')", "SELECT pg_has_role($1::text, 'member'), current_user"} {
 		p, err := f.Schema().Plan(sql, sqlplan.Options{})
 		if err != nil {
 			t.Fatal(err)
@@ -185,6 +185,7 @@ func TestUnusedParameter(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		defer view.Close()
 		rows, err := view.Query(sqlplan.Bound{Plan: p, Args: args[:1+len(p.Session)]})
 		if err != nil {
 			t.Fatalf("%s: %v", sql, err)

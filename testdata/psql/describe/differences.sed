@@ -6,6 +6,9 @@ s/^ SELECT pair\.a,$/ SELECT pair.column1 AS a,/
 s/^    pair\.b$/    pair.column2 AS b/
 s/pair\(a, b\);$/pair(column1, column2);/
 
+# An aggregate with DISTINCT is stored with the order that it has in PostgreSQL.
+s/(string_agg\(DISTINCT t\.x, ','::text)\)/\1 ORDER BY t.x)/
+
 # The schemas of the catalogues have no privileges.
 /^(information_schema|pg_catalog)\|.*=UC\//{
   N
@@ -27,6 +30,6 @@ s/pair\(a, b\);$/pair(column1, column2);/
 /^Text search configuration/,/^word\|/d
 
 # PostgreSQL's own objects have no descriptions.
-/^\\(dTS|dL|df\+|daS|dA\+|dLS|dnS?\+|doS)/,/^\\/{
+/^\\(dTS|dL\+?|df\+|daS|dA\+|dLS|dnS?\+|doS)/,/^\\/{
   /Description$|^public|^=U/!s/\|[^|]*$/|/
 }
