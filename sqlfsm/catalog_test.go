@@ -186,6 +186,7 @@ func TestUnusedParameter(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer view.Close()
+		defer view.Close()
 		rows, err := view.Query(sqlplan.Bound{Plan: p, Args: args[:1+len(p.Session)]})
 		if err != nil {
 			t.Fatalf("%s: %v", sql, err)
