@@ -12,6 +12,7 @@
 //	transaction.go     the implicit transaction, which executes the statements of both
 //	block.go           transaction blocks, from BEGIN to COMMIT
 //	own.go             transactions that write and are not complete in one message
+//	procedural.go      what functions and triggers need of the session
 //	cursor.go          DECLARE, CLOSE
 //	fetch.go           FETCH, MOVE
 //	temporary.go       temporary relations

@@ -90,6 +90,7 @@
 //
 // # Triggers and full text search
 //
-// CREATE TRIGGER has SQLite's form, with a body between BEGIN and END. CREATE VIRTUAL TABLE … USING fts5 creates a
+// Calls of user-defined functions, and triggers that call them, reach package procedural (resolve_routine.go, resolve_trigger.go).
+// SQLite itself fires triggers of its own form, with a body between BEGIN and END. CREATE VIRTUAL TABLE … USING fts5 creates a
 // full text index, which is searched with table MATCH 'words'.
 package sqlplan
