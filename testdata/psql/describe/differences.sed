@@ -30,6 +30,7 @@ s/(string_agg\(DISTINCT t\.x, ','::text)\)/\1 ORDER BY t.x)/
 /^Text search configuration/,/^word\|/d
 
 # PostgreSQL's own objects have no descriptions.
-/^\\(dTS|dL\+?|df\+|daS|dA\+|dLS|dnS?\+|doS)/,/^\\/{
+/^\\(dTS|df\+|daS|dA\+|dLS|dnS?\+|doS)/,/^\\/{
   /Description$|^public|^=U/!s/\|[^|]*$/|/
 }
+/^plpgsql\|postgres\|/s/PL\/pgSQL procedural language$//
