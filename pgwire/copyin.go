@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/internal/errcode"
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/pgwire/copydata"
+	"github.com/quorate/quorate/procedural"
 	"github.com/quorate/quorate/sqlplan"
 )
 
@@ -32,6 +33,7 @@ type copyIn struct {
 	rows     []copiedRow // not executed yet
 	bytes    int
 	progress *copyProgress
+	triggers *procedural.Copy // nil: the statement began without procedural code
 }
 
 type copiedRow struct {
@@ -72,11 +74,26 @@ func (s *session) copyFrom(p *portal) (int64, error) {
 	c.reader = copydata.NewReader(&x.CopyFormat, x.Columns, s.server.MaxMessageBytes, c.read)
 	s.copying = true
 	defer func() { s.copying = false }()
-	err := c.run()
+	err := c.runWithTriggers()
 	if late := c.skipMessage(); late != nil {
 		return 0, late
 	}
 	return c.progress.rows.Load(), err
+}
+
+// runWithTriggers is run between the statement triggers.
+func (c *copyIn) runWithTriggers() (err error) {
+	x := c.p.plan.Interpreted
+	if x == nil {
+		return c.run()
+	}
+	if c.triggers, err = c.s.openInterpreter().BeginCopy(x); err != nil {
+		return err
+	}
+	if err := c.run(); err != nil {
+		return err
+	}
+	return c.triggers.End()
 }
 
 // run reads and executes all rows.
@@ -86,14 +103,14 @@ func (c *copyIn) run() error {
 		if endsSession(err) {
 			return err
 		}
+		if err == io.EOF {
+			return c.execute()
+		}
 		if err != nil {
 			// Rows before may have an error too, which comes first. PostgreSQL looks for equal keys later.
 			var e *errcode.Error
-			if earlier := c.execute(); errors.As(earlier, &e) && (err == io.EOF || e.Code != errcode.UniqueViolation) {
+			if earlier := c.execute(); errors.As(earlier, &e) && e.Code != errcode.UniqueViolation {
 				return earlier
-			}
-			if err == io.EOF {
-				return nil
 			}
 			return err
 		}
@@ -217,7 +234,11 @@ func (c *copyIn) tryExecute() error {
 	for i := range c.rows {
 		b.Rows[i] = append(c.rows[i].params, session...)
 	}
-	result, err := c.s.executeOwn(b)
+	execute := c.s.executeOwn
+	if c.triggers != nil {
+		execute = c.triggers.Execute
+	}
+	result, err := execute(b)
 	if err == nil {
 		c.s.sequences.note([]value.Result{result})
 		if x.View {

@@ -17,10 +17,14 @@ func (s *session) executeOwn(b sqlplan.Bound) (value.Result, error) {
 	if b.Plan.Interpreted == nil && s.own.Schema().Routines == nil {
 		return s.own.Execute(b)
 	}
+	return s.openInterpreter().Execute(b)
+}
+
+func (s *session) openInterpreter() *procedural.Interpreter {
 	if s.interpreter == nil {
 		s.interpreter = procedural.New(routineHost{s})
 	}
-	return s.interpreter.Execute(b)
+	return s.interpreter
 }
 
 // Interpreter implements pgfunc.InterpreterSession.
@@ -41,12 +45,15 @@ func (h routineHost) Refresh() error             { return h.own.Refresh() }
 func (h routineHost) Err() error                 { return h.ctx.Err() }
 
 func (h routineHost) Bind(plan *sqlplan.Plan, params []value.Value) (sqlplan.Bound, error) {
+	if plan.Copy != nil {
+		return sqlplan.Bound{}, errNotInFunction(plan)
+	}
 	return h.bound(&portal{plan: plan, params: params, env: h.env}), h.env.checkWritable(plan)
 }
 
 func (h routineHost) Execute(b sqlplan.Bound) (result value.Result, err error) {
 	switch plan := b.Plan; {
-	case isQueued(plan.Kind) && plan.Copy == nil:
+	case isQueued(plan.Kind):
 		return h.executeSQL(b)
 	case plan.Kind == sqlplan.Set:
 		return result, h.setAll(plan, true)
@@ -55,7 +62,11 @@ func (h routineHost) Execute(b sqlplan.Bound) (result value.Result, err error) {
 	case plan.Kind == sqlplan.Constraints && !h.interpreter.Nested():
 		return result, h.own.SetConstraints(plan.Constraints)
 	}
-	return result, errcode.Newf(errcode.FeatureNotSupported, "%s is not supported in a function", b.Plan.Tag).
+	return result, errNotInFunction(b.Plan)
+}
+
+func errNotInFunction(plan *sqlplan.Plan) error {
+	return errcode.Newf(errcode.FeatureNotSupported, "%s is not supported in a function", plan.Tag).
 		WithHint("Let the client send this statement.")
 }
 

@@ -17,6 +17,7 @@
 //	statement.go    executes an SQL statement, and answers its calls
 //	trigger.go      fires triggers
 //	before.go       BEFORE ROW triggers
+//	copy.go         the triggers of COPY FROM
 //	call.go         calls a routine
 //	frame.go        variables
 //	query.go        plans the expressions and statements of a routine
