@@ -11,12 +11,13 @@ import (
 // explain executes EXPLAIN.
 func (t *transaction) explain(b sqlplan.Bound) (result value.Result, err error) {
 	report := explain.Report{Options: b.Plan.Explain.Options}
-	plan := *b.Plan.Explain.Statement
+	whole, plan := b.Plan, *b.Plan.Explain.Statement
 	plan.SchemaVersion, b.Plan = b.Plan.SchemaVersion, &plan
 	if report.Root, err = t.QueryPlan(b); err != nil {
 		return result, clientSchemaError(err)
 	}
 	if report.Analyze {
+		plan.Kind, plan.Interpreted = whole.Kind, whole.Interpreted // its functions may write
 		began := time.Now()
 		if report.Rows, result.Numbers, err = t.count(b); err != nil {
 			return result, err

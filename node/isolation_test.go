@@ -41,6 +41,8 @@ predicates/delete by a value that is being changed, read committed
 waits/another row matches after the wait
 waits/the row is deleted and inserted again
 waits/a subquery after the wait`,
+	"a write fails if the triggers of its table are newer than the snapshot": `
+routines/a trigger that is newer than the snapshot`,
 	"queries take no locks of tables": `
 ddl/new column
 ddl/new column waits for a reader

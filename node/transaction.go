@@ -38,8 +38,8 @@ type transaction struct {
 	snapshot bool   // it never moves to a newer state
 	since    uint64 // see sqlfsm.TransactionID
 	newest   bool   // the running statement has seen what was acknowledged before it
-	outdated bool   // see repeatOutdated
-	defines  bool   // it has executed DDL on the database
+	code     nestedCode
+	defines  bool // it has executed DDL on the database
 	// temporary are the session's temporary relations, as of the beginning or of the commit.
 	temporary *sqlfsm.Temporary
 }
@@ -118,15 +118,15 @@ func clientSchemaError(err error) error {
 
 // Refresh implements pgwire.Transaction.
 func (t *transaction) Refresh() error {
-	if t.Nested() {
-		t.outdated = !t.snapshot
-		return nil
-	}
-	if t.snapshot {
+	if t.snapshot || t.Nested() && t.code.outdated {
 		return nil
 	}
 	if err := t.node.CatchUp(t.ctx); err != nil {
 		return err
+	}
+	if t.Nested() {
+		t.code.outdated = !t.IsNewest()
+		return nil
 	}
 	return t.Transaction.Refresh()
 }
@@ -181,13 +181,14 @@ func (t *transaction) executePart(b sqlplan.Bound) (value.Result, error) {
 }
 
 func (t *transaction) execute(b sqlplan.Bound) (value.Result, error) {
+	t.code.reads = t.code.reads || t.Nested() && len(b.Plan.Reads) > 0
 	if b.Plan.Kind == sqlplan.Read && b.Plan.Locking == nil {
 		return t.read(b)
 	}
 	if t.Nested() {
 		return t.executeNested(b)
 	}
-	t.newest = false
+	t.newest, t.code = false, nestedCode{}
 	if b.Rows != nil && !t.snapshot && t.TooOld() { // COPY does not move between its batches
 		if err := t.Transaction.Refresh(); err != nil {
 			return value.Result{}, err
@@ -232,17 +233,21 @@ func (t *transaction) read(b sqlplan.Bound) (result value.Result, err error) {
 // attempt executes a statement and gets its locks. again: the statement was undone, and has to be executed again.
 func (t *transaction) attempt(b sqlplan.Bound) (result value.Result, again bool, err error) {
 	var grant locks.Grant
+	t.code.outdated = false
 	if x := b.Plan.Locking; x != nil {
 		result, err = t.SelectLocking(b, x, func(wanted []sqlfsm.RowLock) (granted []bool, err error) {
 			grant, err = t.lock(wanted, policies[x.Wait])
 			return grant.Granted, err
 		})
+		if t.code.outdated {
+			return result, true, t.repeatOutdated(err != nil)
+		}
 		if err != nil {
 			return result, false, err
 		}
 	} else {
 		result, err = t.Transaction.Execute(b)
-		if t.outdated {
+		if t.code.outdated {
 			return result, true, t.repeatOutdated(err != nil)
 		}
 		if b.Plan.OneRow && !t.snapshot && !t.newest && (err != nil || !t.MetOneRow()) {
@@ -291,6 +296,9 @@ func (t *transaction) attempt(b sqlplan.Bound) (result value.Result, again bool,
 			t.Undo()
 		}
 		return result, false, err
+	}
+	if t.readTooEarly() {
+		return result, true, t.repeatOutdated(false)
 	}
 	if (b.Plan.OneRow && !t.newest || b.Rows != nil) && t.Changes() > manyChanges && t.VerifyAlone() == nil {
 		return result, false, nil
@@ -385,7 +393,8 @@ func (t *transaction) LockTable(x *sqlplan.LockTable) error {
 	if list == nil {
 		return nil
 	}
-	_, err := t.ask(list, policy)
+	grant, err := t.ask(list, policy)
+	t.noteGrant(grant)
 	if errors.Is(err, errLockNotAvailable) {
 		return errcode.Newf(errcode.LockNotAvailable, `could not obtain lock on relation "%s"`, x.Tables[0])
 	}

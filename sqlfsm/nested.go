@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/internal/errcode"
+	"github.com/quorate/quorate/internal/sqlite"
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/sqlplan"
 	"github.com/quorate/quorate/sqlplan/pgfunc"
@@ -115,13 +116,13 @@ func (x *executor) executeWithTriggers(p *prepared, s *statement, result *value.
 	w, routines := x.writer.workspace, x.writer.schema.routines
 	hasTriggers := func(table string) bool { return routines.TriggersOn(table) != nil }
 	if routines == nil || !slices.ContainsFunc(p.writes, hasTriggers) {
-		return x.execute(p, s, result, collect)
+		return x.executeWithCalls(p, s, result, collect)
 	}
 	if w == nil || w.interpreter() == nil {
 		return pgfunc.NeedsInterpreter()
 	}
 	from := len(w.events)
-	if err := x.execute(p, s, result, collect); err != nil {
+	if err := x.executeWithCalls(p, s, result, collect); err != nil {
 		return err
 	}
 	var changes []pgfunc.ChangedRow
@@ -134,6 +135,44 @@ func (x *executor) executeWithTriggers(p *prepared, s *statement, result *value.
 	w.interpreter().Complete(changes, result)
 	return nil
 }
+
+// executeWithCalls is execute. It refuses an UPDATE of a row that the statement's functions have updated before, because the
+// statement has computed its values from the older row.
+func (x *executor) executeWithCalls(p *prepared, s *statement, result *value.Result, collect bool) error {
+	w := x.writer.workspace
+	if w == nil || p.verb != sqlite.Update {
+		return x.execute(p, s, result, collect)
+	}
+	from := len(w.events)
+	if err := x.execute(p, s, result, collect); err != nil || !w.nesting.interpreted {
+		return err
+	}
+	updated := make(map[rowName]bool)
+	for _, e := range w.events[from:] {
+		if e.table != p.target || e.old == nil || e.new == nil {
+			continue
+		}
+		t, err := w.rowTable(e.table)
+		if err != nil {
+			return err
+		}
+		if name, _ := t.rowName(e.oldNumber, e.old); int(e.depth) > w.nesting.depth {
+			updated[name] = updated[name] || !slices.EqualFunc(e.old, e.new, value.Value.Equal)
+		} else if e.direct && updated[name] {
+			return errcode.Newf(errcode.TriggeredDataChangeViolation, "tuple to be updated was already modified by an operation triggered by the current command").
+				WithHint("Call the function in a statement of its own.")
+		}
+	}
+	return nil
+}
+
+// MetExistingRows reports whether the last statement has updated, deleted or locked a row.
+func (t *Transaction) MetExistingRows() bool {
+	return slices.ContainsFunc(t.w.events, func(e rowEvent) bool { return e.old != nil })
+}
+
+// Seed sets from where the transaction's random values go on.
+func (t *Transaction) Seed(seed [32]byte) { t.w.writer.random.Seed(seed) }
 
 // selectNested is SelectLocking for a nested query.
 func (t *Transaction) selectNested(b sqlplan.Bound, s *lockingScan) (value.Result, error) {

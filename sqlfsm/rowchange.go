@@ -20,6 +20,7 @@ type rowEvent struct {
 	before               uint64        // digest of the old record
 	direct               bool          // see sqlite.Preupdate.Direct
 	reported             bool          // no trigger is left to fire for it
+	depth                int32         // nesting.depth of its statement
 }
 
 // newRowEvent copies a change out of SQLite's memory.

@@ -180,5 +180,13 @@ func (t *schemaTable) definition(name string) uint64 {
 			h.Write([]byte{0})
 		}
 	}
+	for _, d := range t.routines.All() {
+		if x := d.Trigger; x != nil && !x.Disabled && !d.IsTemporary() && sqlplan.FoldName(x.Table) == key {
+			for _, text := range slices.Concat([]string{x.Timing(), x.Level(), x.When, x.Function}, x.Events, x.Columns, x.Args) {
+				h.WriteString(text)
+				h.Write([]byte{0})
+			}
+		}
+	}
 	return h.Sum64()
 }

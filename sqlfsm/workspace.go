@@ -117,6 +117,7 @@ func (w *workspace) changing(p *sqlite.Preupdate) {
 	if err != nil {
 		w.failure = errors.Join(w.failure, err)
 	}
+	e.depth = int32(w.nesting.depth)
 	w.bytes += rowBytes(e.old) + rowBytes(e.new)
 	w.events = append(w.events, e)
 }

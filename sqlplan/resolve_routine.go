@@ -50,6 +50,9 @@ func (r *resolver) finishRoutines(plan *Plan) {
 	if r.schema.Routines != nil && !plan.Schema && r.schema.callRoutines(r.reads, map[*Relation]bool{}) {
 		r.interpreted().Calls = true
 	}
+	if plan.Explain != nil && !plan.Explain.Options.Analyze {
+		r.interpretation = nil // nothing is executed
+	}
 	if x := r.interpretation; x != nil && !(plan.Schema && r.stored != "") {
 		x.Repeatable = plan.Kind == Read && plan.Tableless && !plan.Catalog && !plan.Calls && (r.acts && !r.random || plan.Tag == "CALL")
 		plan.Interpreted, plan.OneRow = x, plan.OneRow && !x.Calls
