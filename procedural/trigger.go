@@ -73,10 +73,15 @@ func (in *Interpreter) fireAfter(st *statement) error {
 		}
 		c := st.changeOf(rel, *row)
 		if !row.Direct {
+			if !hasEvent(changes, c) {
+				changes = append(changes, c)
+				if _, err := in.fireStatement(true, []sqlplan.Change{c}, nil); err != nil {
+					return err
+				}
+			}
 			if err := in.fireLate(c, rel, row); err != nil {
 				return err
 			}
-			changes = withChange(changes, c)
 		}
 		for _, t := range in.triggersFor(false, true, c) {
 			if _, err := in.fire(t, c, *row, st.changes); err != nil {
@@ -88,12 +93,9 @@ func (in *Interpreter) fireAfter(st *statement) error {
 	return err
 }
 
-// withChange adds a change to a list that has each event of a table once.
-func withChange(list []sqlplan.Change, c sqlplan.Change) []sqlplan.Change {
-	if slices.ContainsFunc(list, func(o sqlplan.Change) bool { return o.Table == c.Table && o.Event == c.Event }) {
-		return list
-	}
-	return append(list, c)
+// hasEvent reports whether a list has a change with the table and event of c.
+func hasEvent(list []sqlplan.Change, c sqlplan.Change) bool {
+	return slices.ContainsFunc(list, func(o sqlplan.Change) bool { return o.Table == c.Table && o.Event == c.Event })
 }
 
 // fireStatement fires statement triggers, each once for an event, and reports whether there were any.
@@ -129,6 +131,11 @@ func (in *Interpreter) fire(t *sqlplan.RoutineTrigger, c sqlplan.Change, row pgf
 	if rel == nil || routine == nil {
 		return nil, nil // an earlier trigger has dropped this one
 	}
+	if t.Row { // an earlier trigger may have changed the table
+		if _, err := in.relationOf(&row); err != nil {
+			return nil, err
+		}
+	}
 	f := in.newFrame(routine)
 	f.result = pgtype.Field{Type: pgtype.Of(rel.RowType()), Fields: rel.Fields()}
 	f.define("old", f.result.Type, rel.Row(row.Old))
@@ -139,7 +146,9 @@ func (in *Interpreter) fire(t *sqlplan.RoutineTrigger, c sqlplan.Change, row pgf
 		}
 	}
 	f.describeTrigger(t, c.Event, rel)
-	f.defineTransitions(t, c, rel, all)
+	if err := f.defineTransitions(t, c, rel, all); err != nil {
+		return nil, err
+	}
 	decides := t.Before && t.Row
 	if !decides {
 		f.result = pgtype.Field{Type: pgtype.Of(pgtype.Record)}
@@ -183,16 +192,20 @@ func (f *frame) describeTrigger(t *sqlplan.RoutineTrigger, event string, rel *sq
 }
 
 // defineTransitions defines the transition tables of a trigger.
-func (f *frame) defineTransitions(t *sqlplan.RoutineTrigger, c sqlplan.Change, rel *sqlplan.Relation, all []pgfunc.ChangedRow) {
+func (f *frame) defineTransitions(t *sqlplan.RoutineTrigger, c sqlplan.Change, rel *sqlplan.Relation, all []pgfunc.ChangedRow) error {
 	if t.OldTable == "" && t.NewTable == "" {
-		return
+		return nil
 	}
 	var old, new []value.Value
 	for _, row := range all {
 		if row.Table == c.Table && eventOf(row) == c.Event {
+			if _, err := f.relationOf(&row); err != nil {
+				return err
+			}
 			old, new = append(old, rel.Row(row.Old)), append(new, rel.Row(row.New))
 		}
 	}
 	rows := pgtype.Of(pgtype.ArrayOf(rel.RowType()))
 	f.tables = map[string]datum{t.OldTable: {rows, pgtype.StoredArray(old)}, t.NewTable: {rows, pgtype.StoredArray(new)}}
+	return nil
 }
