@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"unicode/utf8"
 
 	"github.com/jackc/pgx/v5/pgproto3"
@@ -215,8 +216,12 @@ func (c *copyIn) execute() error {
 			c.rows, c.bytes = c.rows[:0], 0
 			return err
 		}
+		x := c.p.plan.Copy
 		if err := c.s.planPortal(c.p, c.s.own.Schema()); err != nil {
 			return err
+		}
+		if !slices.Equal(x.Columns, c.p.plan.Copy.Columns) {
+			return errcode.Newf(errcode.SerializationFailure, `could not serialize access: the columns of "%s" have changed during COPY`, x.Relation)
 		}
 	}
 	return errSchemaKeepsChanging()
