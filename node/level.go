@@ -69,8 +69,7 @@ const newClusterWait = 5 * time.Second
 // AwaitLevel implements pgwire.Backend.
 func (n *Node) AwaitLevel(ctx context.Context) error {
 	level := n.supportedLevel()
-	older := func(p transport.PeerState) bool { return p.Hello.NodeID != 0 && feature.Level(p.Hello.Level) < level }
-	if n.fsm.Schema().Level >= level || n.levelAwaited.Load() || slices.ContainsFunc(n.transport.Peers(), older) {
+	if n.fsm.Schema().Level >= level || n.levelAwaited.Load() || n.hasOlderPeer(level) {
 		return nil
 	}
 	if err := n.CatchUp(ctx); err != nil {
@@ -86,6 +85,12 @@ func (n *Node) AwaitLevel(ctx context.Context) error {
 	return ctx.Err()
 }
 
+// hasOlderPeer reports whether another node has said that it does not support the level.
+func (n *Node) hasOlderPeer(level feature.Level) bool {
+	older := func(p transport.PeerState) bool { return p.Hello.NodeID != 0 && feature.Level(p.Hello.Level) < level }
+	return slices.ContainsFunc(n.transport.Peers(), older)
+}
+
 // absentMemberWait is how long the first statements wait for a member that holds the level back because it has not connected.
 const absentMemberWait = 2 * time.Second
 
@@ -95,7 +100,7 @@ func (n *Node) awaitLevel(ctx context.Context, level feature.Level) {
 	defer cancel()
 	for {
 		next := n.progress.applied() + 1
-		if n.fsm.Schema().Level >= level || n.progress.wait(ctx, next) != nil {
+		if n.fsm.Schema().Level >= level || n.hasOlderPeer(level) || n.progress.wait(ctx, next) != nil {
 			return
 		}
 	}

@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -20,9 +21,6 @@ func TestLevel(t *testing.T) {
 	old := "n3"
 	c := startClusterWith(t, 3, func(int) vfs.FS { return vfs.OS{} }, func(cfg *Config) { cfg.released = cfg.Name == old })
 	conn := connect(t, c.nodes[0])
-	if _, err := conn.Exec(context.Background(), "CREATE TABLE multiples (a INTEGER)"); err != nil {
-		t.Fatal(err)
-	}
 	multiple := func() error {
 		_, err := conn.Exec(context.Background(), "INSERT INTO multiples VALUES (lcm(4, 6))")
 		return err
@@ -30,6 +28,12 @@ func TestLevel(t *testing.T) {
 	until(t, "n1 knows what n3 supports", func() bool {
 		return strings.Contains(strings.Join(c.nodes[0].Status().Notes, ""), "cannot go on to 1: n3 runs version test, which supports level 0 at most")
 	})
+	// The first definition does not wait for a level that cannot rise.
+	for _, sql := range []string{fmt.Sprint("SET statement_timeout = ", newClusterWait.Milliseconds()-100), "CREATE TABLE multiples (a INTEGER)"} {
+		if _, err := conn.Exec(context.Background(), sql); err != nil {
+			t.Fatal(err)
+		}
+	}
 	var refused *pgconn.PgError
 	if err := multiple(); !errors.As(err, &refused) || refused.Code != string(errcode.FeatureNotSupported) {
 		t.Errorf("a function of the next level: %v", err)
