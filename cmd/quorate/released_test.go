@@ -28,12 +28,15 @@ const releasedDir = "../../testdata/released"
 
 var releasedVersions = []string{"0.1.0"}
 
+// correctedAnswers replaces the wrong answers of releases by PostgreSQL's.
+var correctedAnswers = strings.NewReplacer("| numeric | bpchar |", "| numeric | character |") // pg_typeof()
+
 // TestReleased opens the files of released versions like a user. The answers to the questions in questions.sql must be
 // those that the released version has given.
 func TestReleased(t *testing.T) {
 	for _, version := range releasedVersions {
 		sample := func(name string) string { return filepath.Join(version, name) }
-		answers := releasedFile(t, sample("answers.txt"))
+		answers := correctedAnswers.Replace(releasedFile(t, sample("answers.txt")))
 		t.Run(version+" cluster", func(t *testing.T) { testReleasedCluster(t, sample("cluster.tar.gz"), answers) })
 		for _, name := range []string{"single", "restored"} {
 			t.Run(version+" "+name, func(t *testing.T) {
