@@ -456,7 +456,8 @@ type onConflict struct {
 	pos        int
 	constraint nameAt
 	target     []indexColumn
-	where      expr // of the target
+	where      expr   // of the target
+	written    string // the target and its WHERE
 	update     []assignment
 	filter     expr // WHERE of DO UPDATE
 	doing      string

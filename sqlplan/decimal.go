@@ -172,6 +172,9 @@ func (r *resolver) anyArgument(a expr, f *pgfunc.Function, result uint32) expr {
 	case f.Result == pgtype.Any && result == pgtype.Numeric && (numberRank(t) > 0 || t == 0 || t == pgtype.Unknown):
 		return r.coerce(a, pgtype.Of(result), assigned)
 	case f.Result == pgtype.Any && result != pgtype.Any, f.Result != pgtype.Any && pgcatalog.KnownFunction(f.Name) == nil && f.Since == feature.Released, f.Name == "date", f.Name == "time":
+		if t == pgtype.Timetz && f.Result != pgtype.Any { // such as CURRENT_TIME; SQLite cannot read the stored form
+			return r.coerce(a, pgtype.Of(pgtype.Time), assigned)
+		}
 		return r.forSQLite(a)
 	}
 	return a

@@ -51,6 +51,7 @@ type IndexDefinition struct {
 	Keys     []IndexKey // with the INCLUDEd columns, which are last
 	Included int
 	Where    Text
+	whereSQL string // Where as it is stored
 }
 
 // IndexKey is a column or expression of an index.
@@ -64,6 +65,7 @@ type IndexKey struct {
 	Nulls  bool // NULLS FIRST, or DESC NULLS LAST: not the default
 	// Collation and Class, the operator class, are "" unless they were named.
 	Collation, Class string
+	sql              string // Expr as it is stored
 }
 
 // Comments in stored declarations say what SQLite does not distinguish, for those who read the definitions.
@@ -380,7 +382,7 @@ func (p *definitionParser) createIndex() {
 	for p.err == nil {
 		from := p.tok.pos
 		e := p.expr()
-		key := IndexKey{Expr: p.show(e, from, pgtype.Type{})}
+		key := IndexKey{Expr: p.show(e, from, pgtype.Type{}), sql: p.text(from)}
 		if p.err == nil {
 			as := (&shower{schema: p.schema, table: p.table}).expr(e, 0)
 			key.Type, key.Name, key.Call = as.typ, as.name, as.call
@@ -420,7 +422,7 @@ func (p *definitionParser) createIndex() {
 			}
 			e = and.args[0]
 		}
-		p.def.Index.Where = p.show(e, from, boolType())
+		p.def.Index.Where, p.def.Index.whereSQL = p.show(e, from, boolType()), p.text(from)
 	}
 }
 

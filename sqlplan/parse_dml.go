@@ -65,15 +65,21 @@ func (p *parser) refuseOr(verb string) {
 	}
 }
 
+func (p *parser) conflictTarget(c *onConflict) {
+	from := p.tok.pos
+	p.expectOp("(")
+	c.target = commaList(p, p.conflictColumn)
+	p.expectOp(")")
+	if p.accept("where") {
+		c.where = p.expr()
+	}
+	c.written = p.text(from)
+}
+
 func (p *parser) onConflict() *onConflict {
 	c := &onConflict{pos: p.last}
 	if p.isOp("(") {
-		p.advance()
-		c.target = commaList(p, p.conflictColumn)
-		p.expectOp(")")
-		if p.accept("where") {
-			c.where = p.expr()
-		}
+		p.conflictTarget(c)
 	} else if p.accept2("on", "constraint") {
 		c.constraint = p.nameAt()
 	}

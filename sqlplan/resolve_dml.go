@@ -374,6 +374,26 @@ func (r *resolver) conflict(c *onConflict, item *rangeItem) {
 		}
 	}
 	bare := &scope{items: []*rangeItem{item.named()}, clause: "ON CONFLICT", bare: true}
+	r.conflictTarget(c, bare, item.relation)
+	r.releasedTarget(c, bare, item.relation)
+	if r.err != nil || c.doing != "UPDATE" {
+		return
+	}
+	excluded := relationItem(item.relation, "excluded")
+	if item.views != nil {
+		excluded.seenThrough(item.views.chain, "excluded")
+	}
+	// excluded is in an outer scope, so that unqualified names mean the target's columns.
+	outer := &scope{parent: r.outer, items: []*rangeItem{excluded.named()}}
+	sc := &scope{parent: outer, items: []*rangeItem{item.named()}, clause: "UPDATE"}
+	c.update = r.sets(c.update, item, sc)
+	if c.filter != nil {
+		c.filter = r.boolean(r.expr(c.filter, sc), "WHERE")
+	}
+}
+
+// conflictTarget resolves the keys and the condition by which ON CONFLICT names an index.
+func (r *resolver) conflictTarget(c *onConflict, bare *scope, table *Relation) {
 	for i := range c.target {
 		c.target[i].x = r.expr(c.target[i].x, bare)
 		if ref, ok := c.target[i].x.(*columnRef); ok && ref.col != nil {
@@ -390,21 +410,7 @@ func (r *resolver) conflict(c *onConflict, item *rangeItem) {
 	})
 	if c.where != nil {
 		c.where = r.boolean(r.expr(c.where, bare), "WHERE")
-		r.inferPredicate(c, item.relation)
-	}
-	if c.doing != "UPDATE" {
-		return
-	}
-	excluded := relationItem(item.relation, "excluded")
-	if item.views != nil {
-		excluded.seenThrough(item.views.chain, "excluded")
-	}
-	// excluded is in an outer scope, so that unqualified names mean the target's columns.
-	outer := &scope{parent: r.outer, items: []*rangeItem{excluded.named()}}
-	sc := &scope{parent: outer, items: []*rangeItem{item.named()}, clause: "UPDATE"}
-	c.update = r.sets(c.update, item, sc)
-	if c.filter != nil {
-		c.filter = r.boolean(r.expr(c.filter, sc), "WHERE")
+		r.inferPredicate(c, table)
 	}
 }
 
@@ -423,9 +429,9 @@ func (r *resolver) inferPredicate(c *onConflict, rel *Relation) {
 		parts = append(parts, bare(func(p *printer) { p.operand(e) }))
 	}
 	best := ""
-	for _, index := range r.schema.Relations {
+	for _, index := range r.schema.indexesOf(rel) {
 		_, predicate, partial := strings.Cut(index.sql, ") WHERE ")
-		if index.Kind != Index || !partial || !sameName(index.Table, rel.Name) || !consistsOf(predicate, parts) && !slices.Contains(parts, "("+predicate+")") {
+		if !partial || !consistsOf(predicate, parts) && !slices.Contains(parts, "("+predicate+")") {
 			continue
 		}
 		if x := r.schema.Define(rel, index.sql).Index; x.Unique && len(x.Keys)-x.Included == len(c.target) && !slices.ContainsFunc(x.Keys[:len(c.target)], func(k IndexKey) bool {

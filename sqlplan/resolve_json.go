@@ -61,7 +61,7 @@ func (r *resolver) jsonOperator(x *binary) expr {
 			return x
 		}
 		left, right := r.coerce(x.l, pgtype.Of(o.left), implicit), r.coerce(x.r, pgtype.Of(o.right), implicit)
-		return r.callOwnFunction(x.pos, o.function, left, right)
+		return r.indexedField(*x, r.callOwnFunction(x.pos, o.function, left, right))
 	}
 	return nil
 }

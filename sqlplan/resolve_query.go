@@ -575,7 +575,7 @@ func (r *resolver) coerceQuery(q *query, want []pgtype.Type, c pgtype.CastContex
 	same := true
 	for i, t := range want {
 		have := q.cols[i].typ
-		same = same && (have == t || t.OID == 0 || t.Mod < 0 && have.OID == t.OID)
+		same = same && (have == t || t.OID == 0 && (have.OID != pgtype.Numeric || !r.hasDecimals()) || t.Mod < 0 && have.OID == t.OID)
 	}
 	if same {
 		return q
