@@ -128,6 +128,9 @@ func TestNoFunctionIsForgotten(t *testing.T) {
 	for _, f := range pgfunc.Implementations() {
 		note(f.Name, f.Args)
 	}
+	for _, f := range pgfunc.Aggregates() {
+		note(f.Name, f.Args)
+	}
 	for _, f := range refusedFunctions {
 		note(f.name, f.args)
 	}
