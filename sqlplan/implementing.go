@@ -37,9 +37,8 @@ var implementing = sync.OnceValue(func() map[string][]*pgfunc.Function {
 	}
 	byName := map[string][]*pgfunc.Function{}
 	for _, row := range tables["pg_proc"] {
-		oid, name := string(row[0]), string(row[1])
-		operator := operators[oid]
-		if operator == "" && !casts[oid] {
+		name, operator := string(row[1]), operators[string(row[0])]
+		if operator == "" && !casts[string(row[0])] {
 			continue
 		}
 		result, _ := strconv.ParseUint(string(row[18]), 10, 32)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"math"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -37,7 +38,7 @@ var known = regexp.MustCompile("(?s)" + strings.Join([]string{
 	`Quorate: +2201B invalid regular expression: invalid escape`,
 	`"right"\(.*(c_integer|-2147483648)`,
 	// PostgreSQL takes many texts for the rules of a time zone, and for MAC addresses.
-	`"(timezone|date_trunc|make_timestamptz)"\(.*(numeric|real|double|varchar)`,
+	`"(timezone|date_trunc|make_timestamptz)"\(.*(numeric|real|double|varchar|'101')`,
 	`22023 time zone "|type macaddr|"macaddr" value`,
 	// PostgreSQL may round a power to the other side if it is nearly a half.
 	`pow.*numeric_inc`,
@@ -123,6 +124,9 @@ func (c Column) close(a, b string, anyScale bool) bool {
 		return true
 	case c.Type == pgtype.BPChar && c.Modifier < 0:
 		return strings.TrimRight(a, " ") == strings.TrimRight(b, " ")
+	case anyScale && pgtype.ElementOf(c.Type) == pgtype.Numeric:
+		elements := func(array string) []string { return strings.Split(strings.Trim(array, "{}"), ",") }
+		return slices.EqualFunc(elements(a), elements(b), func(a, b string) bool { return Column{Type: pgtype.Numeric}.close(a, b, true) })
 	case c.Type == pgtype.Interval:
 		return anyScale && pgfunc.Collation(pgfunc.GroupCollation(c.Type))([]byte(a), []byte(b)) == 0
 	case c.Type == pgtype.Numeric:

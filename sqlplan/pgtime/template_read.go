@@ -16,15 +16,15 @@ type reader struct {
 	fixed   bool // FX
 	skipped int  // characters that were skipped, less those in the template
 
-	convention                                   string // of dates: "ISO" or "Gregorian"
-	year, century, month, day, weekday, yearDay  int
-	week, weekOfMonth, julian                    int
-	yearDigits                                   int
-	hour, minute, second, secondOfDay            int
-	millis, micros                               int
-	half, bc                                     int // 1: PM, BC
-	twelve                                       bool
-	zoneSign, zoneHour, zoneMinute, zoneFraction int
+	convention                                  string // of dates: "ISO" or "Gregorian"
+	year, century, month, day, weekday, yearDay int
+	week, weekOfMonth, julian                   int
+	yearDigits                                  int
+	hour, minute, second, secondOfDay           int
+	millis, micros                              int
+	half, bc                                    int // 1: PM, BC
+	twelve                                      bool
+	zoneSign, zoneHour, zoneMinute              int
 }
 
 // FormattedTimestamp implements to_timestamp(text, template).
