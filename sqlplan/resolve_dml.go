@@ -173,6 +173,9 @@ func (r *resolver) insert(s *insertStatement) []outColumn {
 	if s.notes = notes; notes != nil {
 		r.first(s, func(x expr) expr { return notes.note(x, integer(0, 0)) })
 	}
+	if item.xmaxUsed && s.conflict != nil {
+		r.allKnow(s.conflict.pos, "xmax")
+	}
 	r.watchUpsert(s, item)
 	return cols
 }

@@ -150,6 +150,8 @@ func init() {
 				implement(f.SQLite, f.arity(), f.Strict, !f.Volatile, e.code)
 				if f.Since > feature.Released {
 					implementedSince[f.SQLite] = f.Since
+				} else if strings.HasPrefix(f.SQLite, OwnPrefix) { // only queries can use it earlier
+					implementedSince[f.SQLite] = feature.ClockReset
 				}
 			}
 		}
@@ -170,8 +172,12 @@ func init() {
 			}
 		}
 	}
-	for _, f := range slices.Concat(timeOperators, arrayOperators, orderedSetFunctions) {
+	for _, f := range slices.Concat(timeOperators, arrayOperators, orderedSetFunctions, refusal, changeFunctions, routineFunctions) {
 		implementedSince[f.name] = feature.ClockReset
+	}
+	for _, oid := range definedCasts() {
+		since := pgtype.Defined(oid).Since
+		implementedSince[CastName(oid, true)], implementedSince[CastName(oid, false)] = since, since
 	}
 }
 
