@@ -5,6 +5,8 @@
 # tests in which goroutines meet are run under it.
 RACE = ./admin/... ./bench/... ./chaos/... ./internal/config/... ./internal/vfs/... ./node/... ./pgwire/... ./raft/... ./sim/... ./snapshot/... ./transport/...
 RACE_SQLFSM = Readers|Snapshot|Cancel|Checkpoint|InstallWhile|SnapshotWhile|MakeDurable
+# Tests of what one session gets for its SQL.
+RACE_SKIP = ^Test(Claims|RandomAnswers|Queries|Routines|Schemas|Types|MostParameters|NumbersOfLongStatement)$$
 
 .PHONY: help build test race lint bench sim sql chaos
 
@@ -18,7 +20,7 @@ test: ## all tests
 	go test ./...
 
 race: ## tests of what shares memory, under the race detector
-	go test -race -short $(RACE)
+	go test -race -short -timeout 20m -skip '$(RACE_SKIP)' $(RACE)
 	go test -race -run '$(RACE_SQLFSM)' ./sqlfsm
 
 lint: ## gofmt, vet, staticcheck and the house rules

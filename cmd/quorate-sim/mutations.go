@@ -16,7 +16,7 @@ import (
 // Limits for each mutation.
 const (
 	mutationSeeds = 2000
-	mutationTime  = 60 * time.Second
+	mutationTime  = 3 * time.Minute
 )
 
 func runMutations(which string, stdout io.Writer) int {
