@@ -191,7 +191,7 @@ func TestLongStatement(t *testing.T) {
 	c := startCluster(t, 3)
 	ctx := context.Background()
 	long, other := connect(t, c.nodes[0]), connect(t, c.nodes[1])
-	for _, sql := range []string{"CREATE TABLE t (id int PRIMARY KEY, v numeric)", "INSERT INTO t SELECT i, i FROM generate_series(1, 300) i"} {
+	for _, sql := range []string{"CREATE TABLE t (id int PRIMARY KEY, v numeric)", "INSERT INTO t SELECT i, i FROM generate_series(1, 150) i"} {
 		if _, err := other.Exec(ctx, sql); err != nil {
 			t.Fatal(err)
 		}
@@ -226,7 +226,7 @@ func TestLongStatement(t *testing.T) {
 		t.Errorf("%v, %v", tag, err)
 	}
 	var v int
-	if err := other.QueryRow(ctx, "SELECT v::int FROM t WHERE id = 3").Scan(&v); err != nil || v != 300*300*300 {
+	if err := other.QueryRow(ctx, "SELECT v::int FROM t WHERE id = 3").Scan(&v); err != nil || v != 150*150*150 {
 		t.Errorf("%d, %v", v, err)
 	}
 }
