@@ -38,7 +38,8 @@ func (c *Conn) violation(rc int32, at int) (found Violation) {
 		}
 		insert = op
 	}
-	if insert == nil || tableOf(insert).FtabFlags&lib.TF_HasVirtual != 0 {
+	// A table WITHOUT ROWID has an OP_Insert only for the preupdate hook, with other registers.
+	if insert == nil || tableOf(insert).FtabFlags&(lib.TF_HasVirtual|lib.TF_WithoutRowid) != 0 {
 		return found
 	}
 	found.Row = make([]value.Value, tableOf(insert).FnNVCol)
@@ -134,8 +135,10 @@ func memValue(m *lib.TMem) value.Value {
 		return value.Float(*(*float64)(unsafe.Pointer(&m.Fu)))
 	case flags&lib.MEM_Str != 0:
 		return value.TextBytes(bytesAt(m.Fz, m.Fn)).Clone()
+	case flags&lib.MEM_Blob != 0:
+		return value.BlobBytes(bytesAt(m.Fz, m.Fn)).Clone()
 	}
-	return value.BlobBytes(bytesAt(m.Fz, m.Fn)).Clone()
+	return value.Value{} // the register was never written
 }
 
 // failureAt returns the instruction at which a statement failed, from the message in SQLite's log.

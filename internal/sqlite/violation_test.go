@@ -14,7 +14,7 @@ func TestViolation(t *testing.T) {
 	exec(t, c, `CREATE TABLE t (id INTEGER PRIMARY KEY, a INT NOT NULL, b TEXT CHECK (b <> 'x'), u TEXT UNIQUE) STRICT;
 		INSERT INTO t VALUES (1, 2, 'c', 'u'), (2, 2, 'c', 'w');
 		CREATE TABLE x (a TEXT, b REAL, g AS (a || 'x') STORED); CREATE UNIQUE INDEX xi ON x (lower(a)); INSERT INTO x (a, b) VALUES ('A', 1.5);
-		CREATE TABLE w (a INT PRIMARY KEY) WITHOUT ROWID; INSERT INTO w VALUES (1);
+		CREATE TABLE w (a INT PRIMARY KEY CHECK (a > 0)) WITHOUT ROWID; INSERT INTO w VALUES (1);
 		CREATE TABLE v (a INT UNIQUE, g AS (a + 1)); INSERT INTO v VALUES (1);
 		CREATE TABLE l (n INT); CREATE TRIGGER lt AFTER INSERT ON l BEGIN INSERT INTO t VALUES (new.n, 7, 'y', 'z'); END`)
 	for _, test := range []struct{ sql, want string }{
@@ -32,6 +32,8 @@ func TestViolation(t *testing.T) {
 		{"INSERT INTO t VALUES (8, 3, 'x', 'u') ON CONFLICT (id) DO UPDATE SET u = 'n'", "|"},
 		{"INSERT INTO x (a, b) VALUES ('a', 2)", "'a' 2 'ax' | 'a'"},
 		{"INSERT INTO w VALUES (1)", "| 1"},
+		{"INSERT INTO w VALUES (0)", "|"},
+		{"UPDATE w SET a = 0", "|"},
 		{"INSERT INTO v VALUES (1)", "| 1"},
 		{"INSERT INTO l VALUES (2)", "2 7 'y' 'z' | 2"},
 	} {
