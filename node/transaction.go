@@ -57,10 +57,9 @@ func (n *Node) Begin(ctx context.Context, isolation pgwire.Isolation, temporary 
 	if err := n.checkTransactions(ctx, "interactive transactions"); err != nil {
 		return nil, err
 	}
-	if isolation > pgwire.ReadCommitted { // otherwise each statement catches up, if its locks are not enough
-		if err := n.CatchUp(ctx); err != nil {
-			return nil, err
-		}
+	// A node that is behind may have to install a snapshot, which ends its open transactions.
+	if err := n.CatchUp(ctx); err != nil {
+		return nil, err
 	}
 	if err := n.service.refusal(false); err != nil {
 		return nil, err
