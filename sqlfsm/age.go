@@ -55,6 +55,7 @@ func (v *ReadView) end() {
 		v.reader.workspace.end()
 	case v.many:
 		// Ending a read transaction cannot fail with a loss.
+		v.reader.commit.ResetSteps() // see workspace.undo
 		v.reader.run(v.reader.commit)
 	}
 	v.reader.since.Store(noView)

@@ -154,7 +154,8 @@ func (w *workspace) end() {
 // undo ends the transaction on the copy.
 func (w *workspace) undo() {
 	if !w.writer.db.Autocommit() {
-		w.runOwn(w.own.rollback) // what it undoes is private
+		w.own.rollback.ResetSteps() // or SQLite may look whether it was cancelled, and leave the transaction open
+		w.runOwn(w.own.rollback)    // what it undoes is private
 	}
 }
 
