@@ -2,6 +2,8 @@ package sqlplan
 
 import (
 	"errors"
+	flags "flag"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -14,11 +16,14 @@ import (
 	"github.com/quorate/quorate/internal/feature"
 )
 
-// addSeeds adds the inputs in testdata to the corpus.
+// addSeeds adds the inputs in testdata to the corpus. A fuzzer gets a random tenth: it would take a minute to measure them all.
 func addSeeds(f *testing.F) {
+	fuzzing := flags.Lookup("test.fuzz").Value.String() != ""
 	for _, script := range scripts(f, "testdata/*.txt") {
 		for line := range strings.SplitSeq(script, "\n") {
-			f.Add(line)
+			if !fuzzing || rand.IntN(10) == 0 {
+				f.Add(line)
+			}
 		}
 	}
 }
